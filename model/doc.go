@@ -1,6 +1,8 @@
 // Package model says what is right: sequential specifications that checkers
 // hold runs against. It shares no code with the engine.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A key group is a fixed, ordered set of keys; its State is one value a key,

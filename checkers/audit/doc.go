@@ -1,5 +1,7 @@
 // Package audit asks of each checker how often it is wrong.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A subject is a checker with a maker of good runs and ways to break one. Run

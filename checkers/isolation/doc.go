@@ -1,6 +1,8 @@
 // Package isolation says whether transactions saw what their isolation level
 // lets them see, and explains what they saw instead.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A History is transactions as their clients know them: reads, writes and

@@ -1,6 +1,8 @@
 // Package btree is the index: a B-link tree (Lehman and Yao, 1981) in the shape
 // of PostgreSQL 15's nbtree, on package pager.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A tree is a set of (key, row) entries in that order; the row's TID is the tie

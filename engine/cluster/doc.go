@@ -1,6 +1,8 @@
 // Package cluster makes one database of several instances over one volume: one
 // writes, the others read, and when the writer is gone a replica takes its place.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	instance ──── report ────> monitor ── decision ──> its disk

@@ -2,6 +2,8 @@
 // buffer, as InnoDB does, instead of with full-page images in the WAL. It wraps the
 // data disk of package local.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // The buffer file is a header and a ring of slots. Each slot holds one batch of

@@ -1,5 +1,7 @@
 // Package encrypt encrypts a machine's disks, and so also an object store that runs on them.
 //
+// This package is not supported API and may change in any release.
+//
 // # Keys
 //
 // A database has one DataKey. Its owner stores it wrapped by a MasterKey (AES-256-GCM)

@@ -1,6 +1,8 @@
 // Package feedback tells a writer which snapshots its replicas still read by, so that
 // vacuum and pruning leave them what they need (PostgreSQL's hot_standby_feedback).
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	replica: oldest snapshot ──── its LSN, a datagram now and then ───> Listen ──> txn

@@ -1,6 +1,8 @@
 // Package fsm is the free-space map of a relation: which block has room for so
 // many bytes. Pure code in memory: no I/O, no tasks, no log.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // One byte a block is its category: the free bytes in steps of 32, rounded

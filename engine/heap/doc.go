@@ -1,6 +1,8 @@
 // Package heap is the access method of a table: rows on 8 KiB pages, several
 // versions a row, in PostgreSQL's layout.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A version of a row is a tuple: who made it (Xmin), who ended it (Xmax), where

@@ -4,6 +4,8 @@
 // the package that owns it. Code that finds its rule broken calls Broken with
 // the values it saw. Broken rules panic: they are bugs, never bad input.
 // Checks are never compiled out.
+//
+// This package is not supported API and may change in any release.
 package invariant
 
 import "fmt"

@@ -5,6 +5,8 @@
 // A commit is acknowledged once it is in the memory of every replica, and reaches
 // disk with the next global checkpoint.
 //
+// This package is not supported API and may change in any release.
+//
 // # Rules
 //
 //	N1  Each row is linearizable, and nobody reads another's uncommitted write.

@@ -2,6 +2,8 @@
 // log, back-pressure and the sizes of relations, joined so that a change is
 // made in one way only.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A change is a mini-transaction. Its maker asks for room in the log (Admit),

@@ -5,6 +5,8 @@
 // frontend, Serve answers them with package sql, and Client is a small frontend.
 // TLS ends below this package, in the machine's listener.
 //
+// This package is not supported API and may change in any release.
+//
 // # Promises
 //
 //   - Memory is allocated as bytes arrive, never for a length that a peer claims.

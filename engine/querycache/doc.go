@@ -2,6 +2,8 @@
 // in-memory query cache. Each proxy process calls ServeProxy, and the writer serves
 // the backend that Attach returns.
 //
+// This package is not supported API and may change in any release.
+//
 // # Safe mode
 //
 // Deleting results after a commit cannot be safe: the proxy may crash first, the

@@ -2,6 +2,8 @@
 // six segments of each protection group, in three zones, and never writes a page.
 // The segments (package node) make pages from the log.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	writer ── entries ──> six segments of each group ── pages ──> writer, replicas

@@ -3,6 +3,8 @@
 // seam's second proof and the simplest thing to teach with, and naive on
 // purpose: no replication, no segments, all pages in memory.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	writer ── records ──> log host ── durable records ──> page host, follower

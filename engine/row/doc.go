@@ -1,6 +1,8 @@
 // Package row is what tables are made of: definitions, typed values, and their
 // bytes in heap tuples and index tuples in PostgreSQL 15's layout. Pure code.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Table is a definition: columns and indexes, plain values. A Schema and a

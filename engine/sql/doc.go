@@ -4,6 +4,8 @@
 // A process has one Engine, and a Session for each client. Session.Query is the
 // simple query protocol; Prepare, Execute and Sync are the extended one.
 //
+// This package is not supported API and may change in any release.
+//
 // # Design decisions
 //
 //   - DDL switches tables. The backend's DDL is not transactional, so SQL fills a new

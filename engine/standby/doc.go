@@ -2,6 +2,8 @@
 // standbys that have its log and repeat it on disks of their own. They serve reads, and
 // one of them takes over when the writer is gone.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	writer ── commits ──> log ──1──> sender ══ log ══> receiver ──2──> log of the standby

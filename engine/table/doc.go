@@ -1,6 +1,8 @@
 // Package table is rows in a heap with their indexes: insert, point reads,
 // updates, deletes and range scans of one table, for transactions.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A table is a heap and any number of B-trees over it. An index entry leads to

@@ -2,6 +2,8 @@
 // locks with deadlock detection, the status of ended transactions, and the
 // commit queue.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A transaction (Xact) takes an XID at its first write, and so does each

@@ -1,6 +1,8 @@
 // Package vacuum reclaims what dead row versions of a table occupy, and says
 // when it is due.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Vacuum belongs to one table for one boot; Run does one vacuum of the table

@@ -3,6 +3,8 @@
 // as RDS Multi-AZ does. It is the baseline that quorum storage is held against:
 // storage local runs on it unchanged.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	zone a:  writer ──1──> volume ──2──> mirror

@@ -2,6 +2,8 @@
 // writers and replicas under the page oracle, and adds the database's checks to a run.Checked.
 // It imports no design or workload. Packages bench and deploy add the other kinds of run.
 //
+// This package is not supported API and may change in any release.
+//
 // # Rules without a direct check
 //
 // experiments/testdata/rules.txt maps each numbered rule of the core engine, quorum, failover, lake,

@@ -5,6 +5,8 @@
 // the recordings, and returns an error if the phenomenon did not occur. The terminal,
 // the lecture page, the playground and the tests need no change for a new demo.
 //
+// This package is not supported API and may change in any release.
+//
 // # Adding a demo
 //
 //  1. Write experiments/demo/plans/NAME.plan. Cause the effect with plan steps, since a

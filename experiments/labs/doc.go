@@ -4,6 +4,8 @@
 // All are read from a checkout. A student's module does not need it afterwards.
 // docs/labs/README.md is the instructor's guide.
 //
+// This package is not supported API and may change in any release.
+//
 // # Adding a lab
 //
 //  1. Write the skeleton, as package lab, in testdata/skeletons/NAME. A provided file

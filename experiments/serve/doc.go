@@ -6,6 +6,8 @@
 // to its children. Whichever child is the writer accepts connections, so the address
 // survives restarts and failovers. A program that calls Run must call Child first.
 //
+// This package is not supported API and may change in any release.
+//
 // # The data directory
 //
 // Its mode is set to 0700.

@@ -13,6 +13,8 @@
 //
 // Results do not depend on the number of workers or on resuming. See docs/studies.md.
 //
+// This package is not supported API and may change in any release.
+//
 // # From a flag to a table
 //
 // A study has four stages, which are packages in internal and pass plain values. None of them simulates.

@@ -11,4 +11,6 @@
 //
 // Not promised: that a plan of Plan reaches its marks, or that rapid finds the
 // smallest plan.
+//
+// This package is not supported API and may change in any release.
 package plangen

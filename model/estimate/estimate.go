@@ -11,6 +11,8 @@
 // a checkpoint cycle, because page images are most frequent at its start. Checkpoints and
 // the kernel's writeback fill the data disk's queue in bursts, so each point is a mean of
 // the time with such a burst and the time without.
+//
+// This package is not supported API and may change in any release.
 package estimate
 
 // Workload describes an average transaction on a database of a given size.

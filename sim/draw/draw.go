@@ -6,6 +6,8 @@
 // came from, and the same seed means the same run on 32 and 64 bits.
 //
 // No float is used anywhere: distributions are tables of quantiles in integers.
+//
+// This package is not supported API and may change in any release.
 package draw
 
 import (

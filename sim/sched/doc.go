@@ -1,5 +1,7 @@
 // Package sched is the event queue of the simulated world.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Items are plain values ordered by time alone. Items of the same time form

@@ -2,6 +2,8 @@
 // power-off makes of them, and how long calls take. It is pure state: no task,
 // no waiting, no clock. The world asks how long, lets the task wait, and calls.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A file is visible bytes, in chunks of 64 KiB, and for each sector that differs

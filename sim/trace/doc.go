@@ -1,6 +1,8 @@
 // Package trace folds every event of a run into one running hash, and keeps
 // the last events, or all of them, for people to read.
 //
+// This package is not supported API and may change in any release.
+//
 // # Promises
 //
 //	T1  Two runs that did the same events with the same payloads in the same

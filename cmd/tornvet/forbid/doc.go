@@ -1,5 +1,7 @@
 // Package forbid is the analyzer that keeps a run a function of its seed.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Code under engine/ and sim/ may ask the world only through engine/host. What

@@ -1,5 +1,7 @@
 // Package tree holds the rules about the project's files as a whole.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Read takes a checkout once. Each rule is a function of what was read and

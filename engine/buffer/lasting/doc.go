@@ -1,6 +1,8 @@
 // Package lasting lays the frames of a buffer pool into memory that outlives the
 // process (host.Machine.Memory), and says what of it the next process may trust.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	head | a seal for each frame | the frames' pages

@@ -1,5 +1,7 @@
 // Package computetest is a storage in memory, to test compute with.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Mem is what survives a boot: the log as a list of records, and the pages as

@@ -1,5 +1,7 @@
 // Package coop is the task core that the simulated and the real machine share.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Loop owns coroutines and runs at most one of them at a time, on the

@@ -1,6 +1,8 @@
 // Package hosttest is the conformance suite of host.Machine: the rules of the
 // seam as cases that run on every machine.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Case has boot functions for one or more hosts and, where something must

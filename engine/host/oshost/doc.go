@@ -1,6 +1,8 @@
 // Package oshost is host.Machine on a real machine: one operating system
 // process is one Machine, with a real clock, TCP and files.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // One goroutine, the loop, runs all tasks and handlers of a process: it drains

@@ -1,6 +1,8 @@
 // Package lsnwait is what tasks wait for at a log: its durable point (Point),
 // and room before its end (Gate).
 //
+// This package is not supported API and may change in any release.
+//
 // # Promises
 //
 //	N1  The point only grows.

@@ -3,6 +3,8 @@
 // it, a restore reads it, and a process copies it to another region. No state but
 // what object storage has.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	P/log/GROUP/TO-FROM-UPTO  entries of the group that lead from the end of one to

@@ -2,6 +2,8 @@
 // from the log: one version of each page, on a disk, safe against torn writes,
 // with a bounded cache in memory.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Two files. blocks.pages is slots of 8 KiB that hold pages and nothing else.

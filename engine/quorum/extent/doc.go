@@ -1,6 +1,8 @@
 // Package extent says in which protection group of a volume a page lies.
 // Pure code: no I/O, no tasks.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // The blocks of a relation's fork are taken in extents of Config.Extent. An

@@ -2,6 +2,8 @@
 // segments: a sequence of opaque chunks on a disk. What comes while a write is
 // synced is the next write.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	Append ──> buffer ──> Run: write, sync ──> OnSync, Wait

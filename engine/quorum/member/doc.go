@@ -1,6 +1,8 @@
 // Package member says who the members of a protection group are, and what a
 // quorum of them is. Pure code: no tasks, no I/O.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A group has as many members as its scheme says, each on a storage node of its

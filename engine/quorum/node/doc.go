@@ -1,6 +1,8 @@
 // Package node is a storage node of storage quorum: segments, one for each
 // protection group that it is a member of, over one log and one store of pages.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 //	writer ──> chain, hot log ──> acknowledgement          the foreground

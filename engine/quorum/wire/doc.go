@@ -1,6 +1,8 @@
 // Package wire is what writer, replicas and storage nodes of storage quorum say
 // to each other: log entries, messages, and datagrams that carry them.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A log record is one mini-transaction. An Entry is that record as one

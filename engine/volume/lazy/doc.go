@@ -11,6 +11,8 @@
 // map, holds the manifest and a bit for each chunk that the backing disk has. A disk
 // without a chunk map is a fully loaded volume.
 //
+// This package is not supported API and may change in any release.
+//
 // # Rules
 //
 //	Z1  A read returns the snapshot's bytes plus later writes. A missing or corrupt

@@ -1,6 +1,8 @@
 // Package pglz compresses as PostgreSQL's own LZ does, to the byte: what
 // wal_compression = pglz makes of a page's image. Pure code.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Compressed data is groups of a control byte and up to eight items, the lowest

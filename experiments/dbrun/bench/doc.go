@@ -1,6 +1,8 @@
 // Package bench has the runs of the database that keep no history: measured runs with their
 // bulk loads, long runs, and the estimate of what a run needs.
 //
+// This package is not supported API and may change in any release.
+//
 // # Phases of a measured run
 //
 //  1. Bulk load. The tables are loaded, vacuumed and checkpointed in a separate simulation,

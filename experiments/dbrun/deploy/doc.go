@@ -3,4 +3,6 @@
 // outside clients.
 //
 // Reading route: deploy.go, run.go, process.go; child.go with board.go; merge.go; served.go.
+//
+// This package is not supported API and may change in any release.
 package deploy

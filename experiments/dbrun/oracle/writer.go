@@ -3,6 +3,8 @@
 // acknowledged commits are synced. It wraps engine.Storage, so the engine does not know of it.
 //
 // The runner makes one Observer per run, and a Writer for each boot of a writer.
+//
+// This package is not supported API and may change in any release.
 package oracle
 
 import (

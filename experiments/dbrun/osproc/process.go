@@ -1,4 +1,6 @@
 // Package osproc runs the processes of a deployment as copies of this program.
+//
+// This package is not supported API and may change in any release.
 package osproc
 
 import (

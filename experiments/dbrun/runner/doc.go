@@ -4,4 +4,6 @@
 // It imports no design, workload or registry: what a scenario knows of those is its Catalog.
 //
 // Reading route: scenario.go, start.go; settings.go and tuner.go; custom.go.
+//
+// This package is not supported API and may change in any release.
 package runner

@@ -5,6 +5,8 @@
 // itself, by running the simulator as WebAssembly in a worker. The viewer draws only
 // what a recording contains and knows no design by name.
 //
+// This package is not supported API and may change in any release.
+//
 // # Design decisions
 //
 //   - The viewer plays a recording, so stepping back is free and a lecture page needs no

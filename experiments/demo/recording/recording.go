@@ -3,6 +3,8 @@
 // Record observes the simulator and the scenario's topology, so it works for any
 // design and does not change the trace hash. A design adds figures of its own with
 // scenario.Env.Gauge. Times are simulated, and nanoseconds in JSON.
+//
+// This package is not supported API and may change in any release.
 package recording
 
 import (

@@ -2,6 +2,8 @@
 //
 // It holds the runs and the README's table, on which package demo builds its lecture. It is
 // a package of its own so that a program can print the table and link only one design.
+//
+// This package is not supported API and may change in any release.
 package torndemo
 
 import (

@@ -5,6 +5,8 @@
 // each system restart lost, and a study has them in the column "lost at power cut". The wait event
 // Net:DataNode includes row locks; JSON and CSV call it Net:PageServer.
 //
+// This package is not supported API and may change in any release.
+//
 // # Checks of the storage protocol
 //
 //   - partition: Nodes serve only with leases, and continue only under the survival rules.

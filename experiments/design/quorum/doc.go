@@ -2,6 +2,8 @@
 // a single writer (Design), a cluster with automatic failover (Failover), and
 // continuous backup with point-in-time restore (Restore).
 //
+// This package is not supported API and may change in any release.
+//
 // # Slow nodes
 //
 // Reads go to the segment that has answered fastest, so a slow node in the writer's zone sends them

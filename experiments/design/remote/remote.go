@@ -1,5 +1,7 @@
 // Package remote is the simplest disaggregated design: the writer sends its WAL
 // to one log server and reads pages from one page server.
+//
+// This package is not supported API and may change in any release.
 package remote
 
 import (

@@ -2,6 +2,8 @@
 // of what work costs, and one disk, for every experiment that compares times
 // with it.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Each constant is fitted to rows of the files of package measured, by a

@@ -4,6 +4,8 @@
 // and reports their measured values. All but RDS run on the same cost model, which
 // is never adjusted for a claim, so "not-reproduced" is a result and not a failure.
 //
+// This package is not supported API and may change in any release.
+//
 // # Adding a claim
 //
 // List a compare.Claim with its Kind in an experiment's Claims, and put its measured value

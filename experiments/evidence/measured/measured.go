@@ -1,6 +1,8 @@
 // Package measured holds what was measured on a real PostgreSQL 15.18: the CSV
 // files in data, with data/README.md on how each was made. They are test data:
 // nothing in them was computed by this project.
+//
+// This package is not supported API and may change in any release.
 package measured
 
 import (

@@ -2,6 +2,8 @@
 // engine: its data set, its scripts, and its own random numbers, so that a run
 // with a seed touches the same rows in the same order as there.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Data describes what `pgbench -i -s SCALE -F FILLFACTOR` and VACUUM leave:

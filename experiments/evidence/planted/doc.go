@@ -2,6 +2,8 @@
 // after how many seeds. The bugs, their form and the rules of a catch are in
 // package faults/zoo.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Build makes the command tornpage with all bugs in it, BuildEdit one with

@@ -1,6 +1,8 @@
 // Package server runs one database server in a simulated world for experiments
 // that ask how much it writes, how long it takes, and what it makes of damage.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A server is one process, the engine on storage local, on a machine with two

@@ -2,6 +2,8 @@
 // can therefore be concluded from it: it holds the list of all experiments, and
 // joins what they found.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Result is an experiment with its report, or with the reason why there is none.

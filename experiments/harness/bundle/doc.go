@@ -2,6 +2,8 @@
 // text that an editor opens, and from which tornpage shows, replays, compares
 // and exports the run, also where the source is not at hand.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Bundle is written by Text and read by Parse. Its form is txtar: a comment,

@@ -1,5 +1,7 @@
 // Package costs holds the calibrated CPU and disk costs. Package calibration fits them; it is
 // separate so that running a plan does not link the fitting code.
+//
+// This package is not supported API and may change in any release.
 package costs
 
 import (

@@ -1,5 +1,7 @@
 // Package faultwatch turns the calls that a plan makes on its world back into
 // actions, so that reports and recordings need no code for each kind of fault.
+//
+// This package is not supported API and may change in any release.
 package faultwatch
 
 import (

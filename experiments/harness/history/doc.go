@@ -5,6 +5,8 @@
 // and operations.go pairs them. registers.go builds the input of package checkers,
 // transactions.go that of package isolation, and levels.go names the isolation levels.
 //
+// This package is not supported API and may change in any release.
+//
 // # Formats
 //
 // The format is detected from the content. Keys and values may be any JSON value, or

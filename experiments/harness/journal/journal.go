@@ -1,5 +1,7 @@
 // Package journal writes the file in which a real process records its part of a
 // run, for the parent process to merge and check.
+//
+// This package is not supported API and may change in any release.
 package journal
 
 import (

@@ -10,6 +10,8 @@
 // There is at most one Statement of each Kind, except that stalls with different causes each have their own. What did not happen is left out, and so is what the run does
 // not prove. The final power cut, which ends every run, is named apart or left out.
 //
+// This package is not supported API and may change in any release.
+//
 // # Causes
 //
 // An episode is clearly smaller in a rerun if a stall is half as long there, or is shorter by 50 ms and 5%, if a quarter of the events remain,

@@ -7,6 +7,8 @@
 //
 // The caller passes every event of the trace to See. The writer, redo and storage nodes
 // report the rest, through methods that accept a nil History.
+//
+// This package is not supported API and may change in any release.
 package pagehistory
 
 import (

@@ -3,6 +3,8 @@
 //
 // Leaving anything out shifts the whole schedule, which alone can make an effect vanish.
 // Needs therefore runs the same seeds with and without the step, and compares the effect in each pair.
+//
+// This package is not supported API and may change in any release.
 package rerun
 
 import (

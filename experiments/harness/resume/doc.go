@@ -7,4 +7,6 @@
 // journal then gives the whole result without repeating any work.
 //
 // This package is not a supported API, and may change.
+//
+// This package is not supported API and may change in any release.
 package resume

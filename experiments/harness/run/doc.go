@@ -12,6 +12,8 @@
 // Scenario.Trace also keeps a narrative.Record, so that its result can explain a failure.
 // A Load makes the clients work for as long as the plan lasts.
 //
+// This package is not supported API and may change in any release.
+//
 // # Plans without a quiet step
 //
 // The time limits of the checks begin when the faults end. Without a quiet step, that is when the

@@ -4,6 +4,8 @@
 // A Strategy draws the plan of a seed, and a Hunt runs seeds on several cores and adds up their rows.
 // Nearby decides whether the bug of a saved plan is fixed.
 //
+// This package is not supported API and may change in any release.
+//
 // # Strategies
 //
 // The commands hunt, run and "plan print" draw the same plan from the same seed, strategy and

@@ -4,6 +4,8 @@
 // Package scenario exports it under the same names, adds the database's settings and shows how
 // to declare one.
 //
+// This package is not supported API and may change in any release.
+//
 // # Disk roles
 //
 //	Design                     Inherits from wal  Inherits from data

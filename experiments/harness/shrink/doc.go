@@ -1,6 +1,8 @@
 // Package shrink cuts a failing plan down to a small one that fails the same
 // check, and shows by runs what is needed for that.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A search keeps the smallest plan so far. Passes propose plans that are smaller

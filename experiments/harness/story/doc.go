@@ -1,6 +1,8 @@
 // Package story tells a failing run to somebody who has never seen the code and
 // has a minute.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // Tell carries out a plan twice: once to learn what fails and when, and once

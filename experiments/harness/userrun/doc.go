@@ -8,4 +8,6 @@
 // and reports rely on messages, marks and log lines.
 //
 // Reading route: scenario.go, run.go, processes.go, workload.go, extension.go, evidence.go.
+//
+// This package is not supported API and may change in any release.
 package userrun

@@ -5,6 +5,8 @@
 //	Perfetto   trace events for ui.perfetto.dev and chrome://tracing
 //	ShiViz     a log with vector clocks for bestchai.bitbucket.io/shiviz
 //
+// This package is not supported API and may change in any release.
+//
 // # Promises
 //
 //	V1  Equal runs give equal bytes.

@@ -1,6 +1,8 @@
 // Package moment stops a run directly after an event and looks around: who runs,
 // what faults act, where the log stands, what pages and files hold.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A simulated run has no way back, but every run is the same. So Walk runs a plan

@@ -1,5 +1,7 @@
 // Package misspelled guesses which design, workload or scenario a user meant. It knows
 // typos, and the names of the real systems and benchmarks that tornpage models.
+//
+// This package is not supported API and may change in any release.
 package misspelled
 
 import (

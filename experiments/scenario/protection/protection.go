@@ -4,6 +4,8 @@
 // A protection has two halves. What the WAL contains is common to all servers, and
 // Config.SetImages decides it. What lies between a server and its device can differ from one
 // server to the next, and Config.Protect adds it to a node.
+//
+// This package is not supported API and may change in any release.
 package protection
 
 import (

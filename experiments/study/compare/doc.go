@@ -1,6 +1,8 @@
 // Package compare is what experiments that hold the engine against a real server
 // have in common: what they produce, and how they run.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // An Experiment asks one question of a real server and of the engine, for instance

@@ -1,6 +1,8 @@
 // Package report makes one page of HTML from the reports of studies, with a
 // picture for each chart.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A Page is a verdict, a summary and Parts; a Part is a study, what it found and

@@ -3,6 +3,8 @@
 //
 // An interval describes variation between seeds. It says nothing about how far
 // the simulation is from real hardware.
+//
+// This package is not supported API and may change in any release.
 package stats
 
 import (

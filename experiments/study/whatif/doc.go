@@ -5,6 +5,8 @@
 // Analyze makes one pass over the log, with memory proportional to the number of
 // distinct pages, plus a bounded sample of their changes. docs/your-server.md is the manual.
 //
+// This package is not supported API and may change in any release.
+//
 // # Input
 //
 //   - pg_wal, a data directory, segment files: Any segment size and order. Recycled and

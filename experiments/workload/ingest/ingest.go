@@ -1,6 +1,8 @@
 // Package ingest is a bulk-ingest workload: each transaction appends a batch of
 // rows to one table, which starts with ingest.preload rows. Rows are pipelined inserts, each with its
 // own WAL record, as with INSERT rather than COPY in PostgreSQL.
+//
+// This package is not supported API and may change in any release.
 package ingest
 
 import (

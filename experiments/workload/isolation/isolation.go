@@ -1,5 +1,7 @@
 // Package isolation is a list-append workload, after Elle, whose transactions
 // are checked for the anomalies that their isolation levels forbid.
+//
+// This package is not supported API and may change in any release.
 package isolation
 
 import (

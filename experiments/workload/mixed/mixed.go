@@ -1,5 +1,7 @@
 // Package mixed is a key-value workload on a table, which uses every kind of
 // statement and compares all access paths with each other.
+//
+// This package is not supported API and may change in any release.
 package mixed
 
 import (

@@ -17,4 +17,6 @@
 //
 // A checked run, such as a crash trial, has small fixed tables. It updates the rows that
 // a measured run only locks, so that an audit notices a lost change.
+//
+// This package is not supported API and may change in any release.
 package observed

@@ -1,4 +1,6 @@
 // Package pgrand has the random distributions and hash functions of pgbench.
+//
+// This package is not supported API and may change in any release.
 package pgrand
 
 import (

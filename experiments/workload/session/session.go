@@ -1,6 +1,8 @@
 // Package session has what the clients of all table workloads share: a
 // connection that is reopened when it breaks, the classification of outcomes,
 // and the integrity check.
+//
+// This package is not supported API and may change in any release.
 package session
 
 import (

@@ -3,6 +3,8 @@
 //
 // It learns the commit order from a table, and not from the engine, so the same checker runs against PostgreSQL.
 // In each round all clients work on the same key, because independent random transactions rarely race.
+//
+// This package is not supported API and may change in any release.
 package sqlgen
 
 import (

@@ -5,6 +5,8 @@
 // NewSchema draws a schema, Schema.Transaction draws a transaction, a client records
 // each response as a Step, and History checks the steps after the run.
 //
+// This package is not supported API and may change in any release.
+//
 // # Concurrency
 //
 // Each writing transaction takes a lock just before its commit and adds its ID to the

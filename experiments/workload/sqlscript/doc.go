@@ -1,6 +1,8 @@
 // Package sqlscript is the workload "sql": a user's schema and pgbench script, which
 // simulated clients run over the PostgreSQL protocol.
 //
+// This package is not supported API and may change in any release.
+//
 // # Scripts, errors and limits
 //
 //   - Commands: \set with pgbench's operators and functions except debug; \gset, \sleep,

@@ -6,6 +6,8 @@
 // Package db has no SUM, ORDER BY or DISTINCT, so the range queries return the
 // column that those would read.
 //
+// This package is not supported API and may change in any release.
+//
 // # Transactions
 //
 // The read part of a transaction is ten point selects and four range scans. The write part

@@ -1,4 +1,6 @@
 // Package tpcb is pgbench's default transaction as a ledger workload.
+//
+// This package is not supported API and may change in any release.
 package tpcb
 
 import (

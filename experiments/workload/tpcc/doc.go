@@ -6,6 +6,8 @@
 // use read committed with row locks. Money is in cents and rates in basis points,
 // because the engine has no decimal type. Timestamps count transactions.
 //
+// This package is not supported API and may change in any release.
+//
 // # Other departures and metrics
 //
 // Orders lock their items in sorted order. Package engine/db has no joins or multi-row

@@ -1,5 +1,7 @@
 // Package agreement holds what the experiments that compare whole studies with a real
 // server have in common.
+//
+// This package is not supported API and may change in any release.
 package agreement
 
 import (

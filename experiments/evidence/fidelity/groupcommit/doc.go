@@ -1,6 +1,8 @@
 // Package groupcommit asks how many commits one flush of the log makes durable on
 // the engine and on a PostgreSQL server, and how long clients wait.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // As in postgres-commit-latency.csv: closed-loop clients, each statement an

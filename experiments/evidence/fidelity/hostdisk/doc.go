@@ -2,6 +2,8 @@
 // the same engine under the same load, once on files of this machine and once on
 // a simulated disk that was fitted to it.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A process of engine/host/oshost, in a directory for temporary files that is

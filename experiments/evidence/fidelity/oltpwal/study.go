@@ -1,5 +1,7 @@
 // Package oltpwal compares the WAL that TPC-C and sysbench write with measurements
 // of PostgreSQL. It runs the same transactions as studies do, on the same runner.
+//
+// This package is not supported API and may change in any release.
 package oltpwal
 
 import (

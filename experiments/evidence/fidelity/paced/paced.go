@@ -1,6 +1,8 @@
 // Package paced compares studies without a duration, which are scaled down, with PostgreSQL
 // servers that ran at full size for several checkpoint cycles. The servers ran at a fixed
 // rate, so their WAL volume can be compared, but not their throughput.
+//
+// This package is not supported API and may change in any release.
 package paced
 
 import (

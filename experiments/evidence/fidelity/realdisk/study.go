@@ -1,5 +1,7 @@
 // Package realdisk compares studies with pgbench on a fast real disk, where PostgreSQL is
 // limited by round trips with one client and by CPU with eight.
+//
+// This package is not supported API and may change in any release.
 package realdisk
 
 import (

@@ -1,6 +1,8 @@
 // Package recovery asks how long crash recovery takes on the engine and on a
 // PostgreSQL server, and what that time follows.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // As in postgres-recovery.csv: pgbench's data set, a checkpoint, so many

@@ -1,6 +1,8 @@
 // Package reference configures a simulated server like the PostgreSQL server whose
 // times were measured. It starts from the defaults of a study, so that validation
 // tests the hardware and the settings that users get.
+//
+// This package is not supported API and may change in any release.
 package reference
 
 import (

@@ -4,6 +4,8 @@
 // Each case becomes an ordinary study with one seed (settings.go). Its result is compared
 // with the mean of the case's runs, and so is the ratio of any two cases that differ in one
 // key (report.go). A figure counts for the goals only if its runs agree with each other.
+//
+// This package is not supported API and may change in any release.
 package rig
 
 import (

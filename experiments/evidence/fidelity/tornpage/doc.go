@@ -2,6 +2,8 @@
 // sectors: the 342 trials that were made on a real server (package measured,
 // postgres-tornpage.csv), made on the engine.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A data set is a load under a setting (checksums, full-page writes): a table of

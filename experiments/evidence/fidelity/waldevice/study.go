@@ -1,6 +1,8 @@
 // Package waldevice compares throughput and latency on a slow WAL device with
 // measurements of PostgreSQL. Each case is an ordinary study that sets only what
 // describes the reference server, so it tests the defaults that users get.
+//
+// This package is not supported API and may change in any release.
 package waldevice
 
 import (

@@ -2,6 +2,8 @@
 // real PostgreSQL 15.18: which log records each writes, how long they are, and
 // what their full-page images hold.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // postgres-wal-records.csv tells, for each of some hundred operations, the

@@ -2,6 +2,8 @@
 // against PostgreSQL 15: for each interval that was measured, bytes, records,
 // page images and distinct pages, and how much of it each kind of record is.
 //
+// This package is not supported API and may change in any release.
+//
 // # Model
 //
 // A configuration of the measurements is a data set, a script, a distance

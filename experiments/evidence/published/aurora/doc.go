@@ -12,6 +12,8 @@
 //
 // A mirrored volume here waits for a lost copy; it never continues with fewer.
 //
+// This package is not supported API and may change in any release.
+//
 // # Reading the results of Aurora
 //
 // The benchmarks are simulated on the slides' machine divided by 32, and again divided by 16.

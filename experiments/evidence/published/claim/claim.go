@@ -1,5 +1,7 @@
 // Package claim has the builders with which experiments declare their claims and
 // the levels of their studies.
+//
+// This package is not supported API and may change in any release.
 package claim
 
 import (

@@ -1,5 +1,7 @@
 // Package fpw is the experiment that compares torn-page protections by cost and
 // risk, across checkpoint distances.
+//
+// This package is not supported API and may change in any release.
 package fpw
 
 import (

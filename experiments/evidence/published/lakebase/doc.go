@@ -1,6 +1,8 @@
 // Package lakebase is the experiment that tests what Lakebase published about
 // replacing full-page writes with image pushdown.
 //
+// This package is not supported API and may change in any release.
+//
 // # Reading the results
 //
 // The simulation has 32 warehouses of a thirtieth of the standard size, four clients per

@@ -2,6 +2,8 @@
 // from a snapshot takes to load under each warm-up strategy. It runs engine/volume/lazy
 // with generated chunks, beside model.Restore and a published measurement of RDS.
 //
+// This package is not supported API and may change in any release.
+//
 // # Method
 //
 // The run uses the real volume code with generated chunks and no application traffic.

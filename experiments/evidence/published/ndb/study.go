@@ -1,5 +1,7 @@
 // Package ndb tests what an HPE slide deck reports about MySQL Cluster on Moonshot
 // servers. Every part runs on the same hardware profile and the usual cost model.
+//
+// This package is not supported API and may change in any release.
 package ndb
 
 import (

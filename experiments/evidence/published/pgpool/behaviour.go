@@ -1,5 +1,7 @@
 // Package pgpool compares the query cache with pgpool-II: its behaviour with
 // measurements of version 4.3.5, and its speed with the published figures.
+//
+// This package is not supported API and may change in any release.
 package pgpool
 
 import (

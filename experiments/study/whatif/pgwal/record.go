@@ -8,6 +8,8 @@
 // Read (input.go) is the entry point. archive.go finds the files, timeline.go orders them, scan.go
 // splits them into records and decode.go decodes those; text.go parses pg_waldump.
 // omitted.go works out the data that a full-page image replaced.
+//
+// This package is not supported API and may change in any release.
 package pgwal
 
 import (

@@ -1,6 +1,8 @@
 // Package rigcase defines the cases and results that the rig (experiments/evidence/rig) and the
 // experiment "rig" share. It imports only the standard library, because the rig is a
 // module of its own.
+//
+// This package is not supported API and may change in any release.
 package rigcase
 
 import (
