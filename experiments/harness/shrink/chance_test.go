@@ -78,9 +78,22 @@ func firstFailure(t *testing.T, sc run.Scenario, step string) faults.Plan {
 	return faults.Plan{}
 }
 
+// In this plan the probe of recovery overwrites the only key whose write was lost.
+func TestProbeHidesNoLoss(t *testing.T) {
+	p, err := faults.Parse("test", `tornpage plan 1
+scenario store clients=2 keys=16 ops=16 think=40ms after=0
+seed 1
+at 20037us for 9ms disk server/disk eio-write=50%
+`)
+	require.NoError(t, err)
+
+	m, _ := tracedRun(t, buggyStore(t, ignoresWriteError), p)
+	require.Contains(t, m.Worst().What, "saw absent at key 2")
+}
+
 func TestDropAfterJump(t *testing.T) {
-	sc := buggyStore(t, ignoresWriteError)
-	p := firstFailure(t, sc, "at %dus for 9ms disk server/disk eio-write=50%%\nat 200ms for 1ms kill store\nat 300ms for 1ms kill store")
+	sc := buggyStore(t, wipesOnSyncError)
+	p := firstFailure(t, sc, "at %dus disk server/disk fail-sync\nat 200ms for 1ms kill store\nat 300ms for 1ms kill store")
 	s, done := newSearch(sc, p, Options{})
 	defer done()
 	require.NoError(t, s.begin(p))

@@ -46,6 +46,13 @@ func (a *asker) probe(m host.Machine, carryOut func(*checkers.Op) error, phase s
 		}
 		tried[class] = true
 
+		// Overwriting a key unread would hide that its last write was lost.
+		for _, key := range op.Keys {
+			if op.Writes() && written[key] {
+				a.require(m, carryOut, checkers.Op{Kind: checkers.Get, Keys: []int64{key}}, phase)
+			}
+		}
+
 		a.require(m, carryOut, op, phase)
 		if op.Writes() {
 			a.require(m, carryOut, checkers.Op{Kind: checkers.Get, Keys: op.Keys[:1]}, phase)
