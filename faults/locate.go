@@ -70,12 +70,6 @@ func LengthError(p Plan, err error) error {
 	return &partError{part{"step", last}, fmt.Errorf("step %d ends after %v: %w", last, end, err)}
 }
 
-// NormalizeSettings applies NormalizeSetting to every setting of the plan, given
-// the keys of the scenario line and of the config lines. The receiver is not changed.
-func (p Plan) NormalizeSettings(params, config []string) (Plan, error) {
-	return Aliases{}.NormalizePlan(p, params, config)
-}
-
 // NormalizePlan is Plan.NormalizeSettings with these aliases.
 func (more Aliases) NormalizePlan(p Plan, params, config []string) (_ Plan, err error) {
 	if p.Params, err = more.normalizeLine("scenario", p.Params, params, "a config line", config); err == nil {

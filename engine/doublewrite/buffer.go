@@ -21,12 +21,12 @@ const (
 	markHeaderWritten = "doublewrite.header-written"
 )
 
-// DefaultBatches makes a ring of 64 MiB with batches of 128 pages.
-const DefaultBatches = 64
+// defaultBatches makes a ring of 64 MiB with batches of 128 pages.
+const defaultBatches = 64
 
 // Open is OpenRing with DefaultBatches.
 func Open(m host.Machine, disk host.Disk, batchPages int) (host.Disk, error) {
-	return OpenRing(m, disk, Config{BatchPages: max(batchPages, 1), Batches: DefaultBatches})
+	return OpenRing(m, disk, Config{BatchPages: max(batchPages, 1), Batches: defaultBatches})
 }
 
 // OpenRing repairs torn pages on a disk of m, and returns the disk with its relation

@@ -26,7 +26,7 @@ func (g Geometry) HasRoom(p *page.Page, n int) Room {
 		return Fits
 	}
 	free := p.Free()
-	if free < page.RoundUp(page.TupleHoff+RowSize(n)) || int(p.MaxOffset()) >= g.Lines && !hasUnused(p) {
+	if free < page.RoundUp(page.TupleHoff+rowSize(n)) || int(p.MaxOffset()) >= g.Lines && !hasUnused(p) {
 		return Full
 	}
 	if free < page.Size/10 && p.PruneXID() != 0 {
@@ -60,7 +60,7 @@ func (c *Change) Apply(m *wal.MTR, floor wal.LSN, id page.ID, p *page.Page, tupl
 		p.Init(0)
 	}
 	tuple = append(tuple[:0], make([]byte, page.TupleHoff)...)
-	tuple = AppendRow(tuple, c.Key, c.Value)
+	tuple = appendRow(tuple, c.Key, c.Value)
 	t := page.NewTuple(tuple[:0], c.XID, 0, rowAtts, tuple[page.TupleHoff:])
 	t.SetInfomask(t.Infomask() | page.HasVarWidth)
 	if c.Old != 0 {

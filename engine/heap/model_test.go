@@ -249,8 +249,8 @@ func TestRows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key := rapid.Int64().Draw(t, "key")
 		value := make([]byte, rapid.SampledFrom([]int{0, 1, 125, 126, 127, 200, 8000}).Draw(t, "size"))
-		b := AppendRow(nil, key, value)
-		require.Len(t, b, RowSize(len(value)))
+		b := appendRow(nil, key, value)
+		require.Len(t, b, rowSize(len(value)))
 		k, v, ok := ParseRow(b)
 		require.True(t, ok)
 		require.Equal(t, key, k)

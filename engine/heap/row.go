@@ -19,9 +19,9 @@ const (
 	rowLines  = 3       // line pointers of a row: the redirect and two versions
 )
 
-// AppendRow appends a row's user data: key, then value as a varlena, with the
+// appendRow appends a row's user data: key, then value as a varlena, with the
 // 1-byte header where it is short enough.
-func AppendRow(dst []byte, key int64, value []byte) []byte {
+func appendRow(dst []byte, key int64, value []byte) []byte {
 	dst = le.AppendUint64(dst, uint64(key))
 	if n := len(value) + 1; n <= shortMax {
 		dst = append(dst, byte(n<<1|1))
@@ -31,8 +31,8 @@ func AppendRow(dst []byte, key int64, value []byte) []byte {
 	return append(dst, value...)
 }
 
-// RowSize is the length of AppendRow's data for a value of n bytes.
-func RowSize(n int) int {
+// rowSize is the length of AppendRow's data for a value of n bytes.
+func rowSize(n int) int {
 	if n+1 <= shortMax {
 		return keySize + 1 + n
 	}
@@ -69,7 +69,7 @@ type Geometry struct {
 // NewGeometry checks the numbers. rowsPerPage 0: as many as fit in two
 // versions of the largest size.
 func NewGeometry(rows, rowsPerPage int64, valueBytes int) (Geometry, error) {
-	tuple := page.RoundUp(page.TupleHoff + RowSize(valueBytes))
+	tuple := page.RoundUp(page.TupleHoff + rowSize(valueBytes))
 	room := page.Size - page.HeaderSize
 	most := min(room/(updateEnd*tuple+rowLines*page.ItemIDSize), page.MaxHeapTuples/rowLines)
 	if rows < 1 || valueBytes < 0 || most < 1 {

@@ -89,7 +89,7 @@ func (c *client) note(key int64, value []byte, how Result) {
 }
 
 func tuple(key int64, value []byte) page.Tuple {
-	t := page.NewTuple(nil, 0, 0, rowAtts, AppendRow(nil, key, value))
+	t := page.NewTuple(nil, 0, 0, rowAtts, appendRow(nil, key, value))
 	t.SetInfomask(t.Infomask() | page.HasVarWidth)
 	return t
 }

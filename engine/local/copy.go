@@ -268,10 +268,10 @@ func (c *Copy) ReadPage(id page.ID, p *page.Page) error {
 // Size is the relation's number of blocks, as ReadPage has pages.
 func (c *Copy) Size(r page.Rel) uint32 { return c.s.blocks[r] }
 
-// Restart makes a later recovery start from the redo point of a writer's checkpoint,
+// restart makes a later recovery start from the redo point of a writer's checkpoint,
 // whose record has been repeated (PostgreSQL's restartpoints). Only there does the log
 // have an image with the first change of each page. Another task may call Repeat meanwhile.
-func (c *Copy) Restart(at wal.Control) error {
+func (c *Copy) restart(at wal.Control) error {
 	s := c.s
 	if at.Redo <= s.control.Redo {
 		return nil

@@ -20,7 +20,7 @@ func (c *Copy) MakeRestartpoint() error {
 		return nil
 	}
 
-	err = c.Restart(wal.Control{
+	err = c.restart(wal.Control{
 		Redo: redo.End, RedoPrev: redo.Prev, RedoCRC: redo.CRC, Checkpoint: recordLSN,
 		NextXID: record.NextXID, FullPageWrites: record.FullPageWrites, Time: time.Unix(record.Time, 0).UnixMicro() - unixTo2000,
 	})

@@ -120,9 +120,9 @@ func ListSize(keySize, n int) int {
 	return RoundUp(keySize + n*tidSize)
 }
 
-// SetRows writes into the header that n rows follow a key of keySize bytes. A
+// setRows writes into the header that n rows follow a key of keySize bytes. A
 // single row does not follow: SetTID has to say which it is.
-func (t IndexTuple) SetRows(keySize, n int) {
+func (t IndexTuple) setRows(keySize, n int) {
 	info := le.Uint16(t[6:])&^(tupleSizeMask|tupleAlt) | uint16(ListSize(keySize, n))
 	if n > 1 {
 		info |= tupleAlt
@@ -140,7 +140,7 @@ func AppendEntry(dst []byte, of IndexTuple, rows TIDs) []byte {
 		dst = append(dst, make([]byte, RoundUp(len(dst)-from)-(len(dst)-from))...)
 	}
 	t := IndexTuple(dst[from:])
-	t.SetRows(key, rows.Len())
+	t.setRows(key, rows.Len())
 	if rows.Len() == 1 {
 		t.SetTID(rows.At(0))
 	}
@@ -187,7 +187,7 @@ func (p *Page) RemoveRows(u ListUpdate) bool {
 		left++
 	}
 	first := rows.At(0)
-	t.SetRows(key, left)
+	t.setRows(key, left)
 	if left == 1 {
 		t.SetTID(first)
 	}

@@ -15,10 +15,10 @@ func (l LSN) SplitSnapshot() (newest LSN, overtaken int) {
 }
 
 // String gives the two halves in hexadecimal: 0/1FD8.
-func (l LSN) String() string { return string(l.AppendTo(make([]byte, 0, 17))) }
+func (l LSN) String() string { return string(l.appendTo(make([]byte, 0, 17))) }
 
-// AppendTo appends String's text to b.
-func (l LSN) AppendTo(b []byte) []byte {
+// appendTo appends String's text to b.
+func (l LSN) appendTo(b []byte) []byte {
 	b = appendHex(b, uint32(l>>32))
 	b = append(b, '/')
 	return appendHex(b, uint32(l))

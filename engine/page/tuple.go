@@ -90,9 +90,6 @@ func (t Tuple) Xmax() uint32 { return le.Uint32(t[offXmax:]) }
 // SetXmax sets Xmax; the infomask says what it means.
 func (t Tuple) SetXmax(x uint32) { le.PutUint32(t[offXmax:], x) }
 
-// Cid is the command within the transaction; not logged (0 after redo).
-func (t Tuple) Cid() uint32 { return le.Uint32(t[offCid:]) }
-
 // SetCid sets Cid.
 func (t Tuple) SetCid(c uint32) { le.PutUint32(t[offCid:], c) }
 

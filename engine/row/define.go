@@ -123,7 +123,7 @@ func (t *Table) Validate() error {
 	}
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
-		if err := t.ValidateIndex(x); err != nil {
+		if err := t.validateIndex(x); err != nil {
 			return err
 		}
 		for j := range i {
@@ -151,9 +151,9 @@ func (c *Column) validate() error {
 	return nil
 }
 
-// ValidateIndex checks an index of the table, which may not be in its list
+// validateIndex checks an index of the table, which may not be in its list
 // yet.
-func (t *Table) ValidateIndex(x *Index) error {
+func (t *Table) validateIndex(x *Index) error {
 	if err := checkName("index", x.Name); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ func (v *Vacuum) Analyze(h Horizon, p Policy, c *Counters) error {
 	if err != nil {
 		return err
 	}
-	due := p.BlocksToAnalyze(*c, blocks)
+	due := p.blocksToAnalyze(*c, blocks)
 	if due == 0 {
 		return nil
 	}

@@ -78,10 +78,10 @@ func (p Policy) Due(c Counters) bool {
 	return c.Inserted > uint64(orDefault(p.InsertThreshold, 1000))+share(c.Live, p.InsertPercent)
 }
 
-// BlocksToAnalyze returns how many of a table's blocks ANALYZE should now sample from. All
+// blocksToAnalyze returns how many of a table's blocks ANALYZE should now sample from. All
 // are due once 50 rows and a tenth of the table have changed (autovacuum_analyze_threshold
 // and _scale_factor).
-func (p Policy) BlocksToAnalyze(c Counters, blocks uint32) uint32 {
+func (p Policy) blocksToAnalyze(c Counters, blocks uint32) uint32 {
 	switch threshold := 50 + share(c.Live, 10); {
 	case c.Changed > threshold:
 		return blocks

@@ -40,7 +40,7 @@ func TestDue(t *testing.T) {
 
 func TestBlocksToAnalyze(t *testing.T) {
 	blocks := func(p Policy, changed uint64) int {
-		return int(p.BlocksToAnalyze(Counters{Live: 1000, Changed: changed}, 30))
+		return int(p.blocksToAnalyze(Counters{Live: 1000, Changed: changed}, 30))
 	}
 	require.Zero(t, blocks(Policy{}, 150))
 	require.Equal(t, 30, blocks(Policy{}, 151))

@@ -28,8 +28,8 @@ func (r *Running) Ended(xid uint32) {
 	}
 }
 
-// Reserved notes that XIDs below next may be used.
-func (r *Running) Reserved(next uint32) { r.Next = max(r.Next, next) }
+// reserved notes that XIDs below next may be used.
+func (r *Running) reserved(next uint32) { r.Next = max(r.Next, next) }
 
 // Restarted notes that a writer has begun anew: whatever ran has aborted.
 func (r *Running) Restarted() { r.XIDs = r.XIDs[:0] }
@@ -82,14 +82,14 @@ func (r *Running) noteXLOG(rec *Record) error {
 	switch rec.Op() {
 	case InfoNextXID:
 		next, err := rec.NextXID()
-		r.Reserved(next)
+		r.reserved(next)
 		return err
 	case InfoCheckpointShutdown:
 		c, err := rec.Checkpoint()
 		if err != nil {
 			return err
 		}
-		r.Reserved(c.NextXID)
+		r.reserved(c.NextXID)
 		r.Restarted()
 	}
 	return nil

@@ -65,12 +65,6 @@ func Declare[T any](read func(*Values) T) []Setting { return setting.Declare(rea
 // Dims returns the values that seeds draw for those of the settings that have some.
 func Dims(settings ...[]Setting) []faults.Dim { return setting.Dims(settings...) }
 
-// ParseSelection reads a selection. "all" and "" are all operations.
-func ParseSelection(text string) (Selection, error) { return setting.ParseSelection(text) }
-
-// SelectOps selects the listed operations of each client.
-func SelectOps(ops map[int][]int) Selection { return setting.SelectOps(ops) }
-
 // ReadHardware reads the cost model and the network settings.
 func ReadHardware(v *Values) Hardware { return setting.ReadHardware(v) }
 
@@ -80,11 +74,11 @@ func ReadRole(v *Values, name string) RoleHardware { return setting.ReadRole(v, 
 // ReadWindow reads the settings of measured runs.
 func ReadWindow(v *Values) Window { return setting.ReadWindow(v) }
 
-// ReadSeedOffset returns what a run subtracts from its plan's seed.
-func ReadSeedOffset(v *Values) uint64 { return setting.ReadSeedOffset(v) }
+// readSeedOffset returns what a run subtracts from its plan's seed.
+func readSeedOffset(v *Values) uint64 { return setting.ReadSeedOffset(v) }
 
-// ReadFork reads the settings fork.event, fork.seed and fork.steps.
-func ReadFork(v *Values) Fork { return setting.ReadFork(v) }
+// readFork reads the settings fork.event, fork.seed and fork.steps.
+func readFork(v *Values) Fork { return setting.ReadFork(v) }
 
 // MachineOf returns the name of a node's machine.
 func MachineOf(node string) string { return run.MachineOf(node) }

@@ -58,7 +58,7 @@ func (r *Result) compareWithServer() {
 		if a == nil || observed == 0 {
 			return
 		}
-		f := BaselineFigure{Key: key, Name: name, Observed: observed, Simulated: a.Metrics[key].Median, HeldBack: key == CommitMean}
+		f := BaselineFigure{Key: key, Name: name, Observed: observed, Simulated: a.Metrics[key].Median, HeldBack: key == commitMean}
 		f.Error = 100 * (f.Simulated/observed - 1)
 		r.Baseline.Figures = append(r.Baseline.Figures, f)
 		if math.Abs(f.Error) > baselineTolerance {
@@ -69,7 +69,7 @@ func (r *Result) compareWithServer() {
 	add(r.baseline, Throughput, "throughput, txn/s", s.Throughput)
 	add(r.baseline, WALBytes, "WAL, bytes/txn", s.WALBytes)
 	if s.HasKnownDisk() { // otherwise this would compare the real disk with a default
-		add(r.baseline, CommitMean, "mean commit latency, ms", s.CommitMS)
+		add(r.baseline, commitMean, "mean commit latency, ms", s.CommitMS)
 	}
 	add(r.estimatedBaseline, Throughput, "estimated throughput, txn/s", s.Throughput)
 	add(r.estimatedBaseline, WALBytes, "estimated WAL, bytes/txn", s.WALBytes)
@@ -78,7 +78,7 @@ func (r *Result) compareWithServer() {
 		for _, m := range speedMetrics {
 			r.Baseline.Withheld = append(r.Baseline.Withheld, m.Key)
 		}
-		r.Baseline.Withheld = append(r.Baseline.Withheld, TxnP50, CommitMean, Recovery)
+		r.Baseline.Withheld = append(r.Baseline.Withheld, TxnP50, commitMean, Recovery)
 	}
 
 	for i, a := range r.Arms {
@@ -263,7 +263,7 @@ func (r *Result) headroom() []string {
 		FormatNumber(rate))}
 	for _, a := range r.Arms {
 		var figures []string
-		for _, m := range []Metric{{Key: CommitMean, Name: "mean commit latency", Unit: "ms"}, latencyMetrics[2], costMetrics[0]} {
+		for _, m := range []Metric{{Key: commitMean, Name: "mean commit latency", Unit: "ms"}, latencyMetrics[2], costMetrics[0]} {
 			if s := a.Metrics[m.Key]; s.N > 0 {
 				figures = append(figures, m.Name+" "+cmp.Or(a.cliffCell(m.Key), formatQuantity(s.Estimate, m.Unit)))
 			}

@@ -45,7 +45,7 @@ func (r *Result) armCharts(differingOnly bool) (charts []compare.Chart) {
 	for _, o := range []Outcome{Refused, Corrupt} {
 		differs := func(a *Arm) bool { return a.Risk.percent(o).Median != r.Arms[0].Risk.percent(o).Median }
 		if r.study.Crashes > 0 && (!differingOnly || slices.ContainsFunc(r.Arms, differs)) {
-			charts = append(charts, r.RiskChart(o))
+			charts = append(charts, r.riskChart(o))
 		}
 	}
 	return charts
@@ -88,8 +88,8 @@ func (r *Result) Chart(m Metric) compare.Chart {
 	return c
 }
 
-// RiskChart plots how often each arm's power cuts had an outcome.
-func (r *Result) RiskChart(o Outcome) compare.Chart {
+// riskChart plots how often each arm's power cuts had an outcome.
+func (r *Result) riskChart(o Outcome) compare.Chart {
 	return r.armChart("Small stress trials that ended "+o.label(), "% of crash trials", func(a *Arm) stats.Estimate { return a.Risk.percent(o) })
 }
 

@@ -39,15 +39,15 @@ func (s *Server) file() *describe.Calibration {
 	return &s.calibration
 }
 
-// CommitMean is the key of the mean commit latency in milliseconds, which studies with a Server measure.
-const CommitMean = "commit_mean_ms"
+// commitMean is the key of the mean commit latency in milliseconds, which studies with a Server measure.
+const commitMean = "commit_mean_ms"
 
 // metrics returns what a study measures only to compare it with the server, which may be nil.
 func (s *Server) metrics() []Metric {
 	if s == nil {
 		return nil
 	}
-	return []Metric{{Key: CommitMean, Value: meanCommitLatency}}
+	return []Metric{{Key: commitMean, Value: meanCommitLatency}}
 }
 
 func meanCommitLatency(m *bench.Measurement) float64 {

@@ -20,10 +20,10 @@ const (
 	chunkPages = chunkSize / PageSize
 )
 
-// MaxVersions is how many old versions of a sector are kept since its last
+// maxVersions is how many old versions of a sector are kept since its last
 // sync, the persisted one included. A write beyond that makes a drawn one in
 // between impossible, never the persisted or the newest.
-const MaxVersions = 8
+const maxVersions = 8
 
 // Config is one disk. Zero fields mean the defaults.
 type Config struct {

@@ -286,14 +286,14 @@ func (f *File) WriteDone(now int64, n int) int64 {
 // file's dirty sectors are written, a command for each run of dirty pages, and
 // then the device's own cache is flushed. A sync of a clean file costs a call.
 func (f *File) SyncDone(now int64) int64 {
-	_, done := f.SyncSteps(now)
+	_, done := f.syncSteps(now)
 	return done
 }
 
-// SyncSteps is SyncDone, with when the writes have completed: the operating
+// syncSteps is SyncDone, with when the writes have completed: the operating
 // system looks at that, and asks for the flush then. It reserves the device for
 // all writes at once; use SyncWrites and SyncFlush to let other requests in between.
-func (f *File) SyncSteps(now int64) (written, done int64) {
+func (f *File) syncSteps(now int64) (written, done int64) {
 	for progress := (Progress{More: true}); progress.More; {
 		progress = f.SyncWrites(now, progress.Next)
 	}

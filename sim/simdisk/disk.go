@@ -119,9 +119,6 @@ func (d *Disk) stream(site, a, b, c uint64) host.Rand {
 	return host.NewRand(host.Mix(k + c*k1))
 }
 
-// Crashes counts the power-offs so far.
-func (d *Disk) Crashes() uint64 { return d.crashes }
-
 // Used is how many bytes of the capacity are taken.
 func (d *Disk) Used() int64 { return d.used }
 

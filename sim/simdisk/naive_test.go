@@ -275,7 +275,7 @@ func checkCounts(t require.TestingT, f *File) {
 					n++
 				}
 				require.Equal(t, q.count, n)
-				require.LessOrEqual(t, n, int32(MaxVersions))
+				require.LessOrEqual(t, n, int32(maxVersions))
 			}
 		}
 	}

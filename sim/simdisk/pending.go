@@ -64,7 +64,7 @@ func (f *File) mark(c *chunk, sector uint32, ver Version, zero bool) {
 	if q.cur > ver {
 		invariant.Broken("D11", "write %d changes sector %d of %q after write %d", ver, sector, f.name, q.cur)
 	}
-	if q.count >= MaxVersions {
+	if q.count >= maxVersions {
 		f.dropVersion(q)
 	}
 	v := f.keep(c, s, q.cur, ver, false)
@@ -99,8 +99,8 @@ func (f *File) keep(c *chunk, s uint32, from, until Version, zero bool) int32 {
 func (f *File) dropVersion(q *pending) {
 	p := &f.d.pool
 	r := f.d.stream(siteDrop, f.id, uint64(q.sector), uint64(q.cur))
-	k := r.N(MaxVersions - 1) // 0: the newest of the old; the base stays
-	for range MaxVersions - 1 {
+	k := r.N(maxVersions - 1) // 0: the newest of the old; the base stays
+	for range maxVersions - 1 {
 		above, v := int32(0), q.newest
 		for range k {
 			above, v = v, p.versions[v].older
@@ -115,7 +115,7 @@ func (f *File) dropVersion(q *pending) {
 			q.count--
 			return
 		}
-		k = (k + 1) % (MaxVersions - 1)
+		k = (k + 1) % (maxVersions - 1)
 	}
 }
 

@@ -41,15 +41,15 @@ func (f *File) setSize(size int64) {
 		f.d.used += blocks(size) - blocks(f.size)
 	}
 	f.size = size
-	if len(f.sizes) >= MaxVersions {
+	if len(f.sizes) >= maxVersions {
 		r := f.d.stream(siteSize, f.id, uint64(f.version), 0)
-		k := int(r.N(MaxVersions - 1))
-		for range MaxVersions - 1 {
+		k := int(r.N(maxVersions - 1))
+		for range maxVersions - 1 {
 			if !f.wanted(f.sizes[k].version, f.sizes[k+1].version) {
 				f.sizes = append(f.sizes[:k], f.sizes[k+1:]...)
 				break
 			}
-			k = (k + 1) % (MaxVersions - 1)
+			k = (k + 1) % (maxVersions - 1)
 		}
 	}
 	f.sizes = append(f.sizes, sizeChange{f.version, size})

@@ -85,7 +85,7 @@ func requireOne(t *testing.T, found []string, want, about string) {
 }
 
 func TestSupport(t *testing.T) {
-	const stable, unstable = "// Package x is one.\npackage x\n", "// Package x is one.\n//\n// " + MayChange + "\npackage x\n"
+	const stable, unstable = "// Package x is one.\npackage x\n", "// Package x is one.\n//\n// " + mayChange + "\npackage x\n"
 	for _, c := range []struct{ file, text, want string }{
 		{"listed/a.go", stable, ""},
 		{"listed/a.go", unstable, "is supported"},

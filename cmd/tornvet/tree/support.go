@@ -10,8 +10,8 @@ import (
 // supportPage lists the supported packages, each as its folder between backquotes.
 const supportPage = "docs/compatibility.md"
 
-// MayChange is the sentence in the comment of every other importable package.
-const MayChange = "This package is not supported API and may change in any release."
+// mayChange is the sentence in the comment of every other importable package.
+const mayChange = "This package is not supported API and may change in any release."
 
 // Support reports importable packages that break T6: those that are neither listed nor marked, or both.
 func (t *Tree) Support() (found []string) {
@@ -22,12 +22,12 @@ func (t *Tree) Support() (found []string) {
 		}
 
 		listed := bytes.Contains(t.Text[supportPage], []byte("`"+f.Dir+"`"))
-		marked := strings.Contains(f.AST.Doc.Text(), MayChange)
+		marked := strings.Contains(f.AST.Doc.Text(), mayChange)
 		switch {
 		case listed && marked:
 			found = append(found, fmt.Sprintf("%s: the package is supported (%s), but says that it may change", f.Path, supportPage))
 		case !listed && !marked:
-			found = append(found, fmt.Sprintf("%s: the package is not in %s, so its comment must say: %s", f.Path, supportPage, MayChange))
+			found = append(found, fmt.Sprintf("%s: the package is not in %s, so its comment must say: %s", f.Path, supportPage, mayChange))
 		}
 	}
 	return found

@@ -23,9 +23,9 @@ const (
 	goodDrop     = 10   // percent by which each candidate lowers that
 )
 
-// MaxInput is what Compress takes at most, in bytes. PostgreSQL's limit is that
+// maxInput is what Compress takes at most, in bytes. PostgreSQL's limit is that
 // of an int.
-const MaxInput = 1 << 30
+const maxInput = 1 << 30
 
 const (
 	history = 4096 // positions that are remembered, a power of two above maxBack
@@ -49,7 +49,7 @@ type Compressor struct {
 // Compress appends src, compressed, to dst. ok is false if that saves too
 // little; dst is then returned as it was.
 func (c *Compressor) Compress(dst, src []byte) (out []byte, ok bool) {
-	if len(src) < minInput || len(src) > MaxInput {
+	if len(src) < minInput || len(src) > maxInput {
 		return dst, false
 	}
 	limit := mostOf(len(src))
@@ -90,7 +90,7 @@ func mostOf(n int) int {
 // begin empties the memory for n bytes, and gives the position of the first.
 // Shorter inputs have fewer lists.
 func (c *Compressor) begin(n int) (first uint32) {
-	if c.next == 0 || c.next > math.MaxUint32-MaxInput-history {
+	if c.next == 0 || c.next > math.MaxUint32-maxInput-history {
 		*c = Compressor{next: history}
 	}
 	first = c.next

@@ -19,8 +19,8 @@ import (
 	"tornpage/sim/simdisk"
 )
 
-// DefaultDatasetLimit is the size of a DatasetCache's directory if its Limit is 0.
-const DefaultDatasetLimit = 32 << 30
+// defaultDatasetLimit is the size of a DatasetCache's directory if its Limit is 0.
+const defaultDatasetLimit = 32 << 30
 
 // storedDataset is the metadata of a dataset in a cache entry.
 type storedDataset struct {
@@ -38,7 +38,7 @@ type storedDisk struct {
 func (c *DatasetCache) persistent() bool { return c != nil && c.Dir != "" && c.Build != "" }
 
 func (c *DatasetCache) files() filecache.Cache {
-	return filecache.Cache{Dir: c.Dir, Limit: cmp.Or(c.Limit, DefaultDatasetLimit)}
+	return filecache.Cache{Dir: c.Dir, Limit: cmp.Or(c.Limit, defaultDatasetLimit)}
 }
 
 // key identifies a load. A plan names each input file with a digest of its contents.

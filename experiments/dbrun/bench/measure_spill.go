@@ -11,8 +11,8 @@ import (
 	"tornpage/sim/simdisk"
 )
 
-// DefaultDiskMemory is Options.DiskMemory if that is 0.
-const DefaultDiskMemory = 512 << 20
+// defaultDiskMemory is Options.DiskMemory if that is 0.
+const defaultDiskMemory = 512 << 20
 
 // spiller moves the disk contents of a benchmark to a temporary file. Other runs have none.
 type spiller struct {
@@ -26,7 +26,7 @@ func (m *meter) startSpilling() {
 		return
 	}
 	file := new(tempfile.File)
-	m.spill = &spiller{simdisk.NewSpill(file, cmp.Or(m.opt.DiskMemory, DefaultDiskMemory)), file}
+	m.spill = &spiller{simdisk.NewSpill(file, cmp.Or(m.opt.DiskMemory, defaultDiskMemory)), file}
 	for _, d := range m.Disks() {
 		d.SpillTo(m.spill.Spill)
 	}

@@ -140,7 +140,7 @@ func (m *meter) benchmarkFootprint(b *scenario.Benchmark, copies, memory float64
 	} else if copies > 1 { // caches and queues of storage servers
 		memory += copies * min(data, 128<<20)
 	}
-	budget := float64(cmp.Or(m.opt.DiskMemory, DefaultDiskMemory))
+	budget := float64(cmp.Or(m.opt.DiskMemory, defaultDiskMemory))
 	memory += min(loaded, budget) + min(changed, budget) + loaded*perStored + copies*m.retainedWAL(data)*perUnsynced
 	f := Footprint{Memory: wholeBytes(memory), RunDisk: wholeBytes(max(0, changed-budget)), Data: b.Bytes, Growth: wholeBytes(growth)}
 	if loaded > budget && m.opt.Datasets.storedBytes(faults.Print(m.loadPlan())) == 0 {

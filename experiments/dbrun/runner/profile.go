@@ -9,8 +9,8 @@ import (
 	"tornpage/faults"
 )
 
-// ProfileOf returns the scenario's own profile with that of the compute layer.
-func ProfileOf(s Scenario) faults.Profile {
+// profileOf returns the scenario's own profile with that of the compute layer.
+func profileOf(s Scenario) faults.Profile {
 	p := faults.Profile{Marks: s.Must()}.With(computeProfile())
 	if s.relational {
 		p = p.With(tablesProfile())

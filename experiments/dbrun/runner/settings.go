@@ -45,9 +45,9 @@ func (s Scenario) measuredDefaults() []faults.KV {
 	return faults.WithValues(s.design.Measured, s.workload.Measured...)
 }
 
-// AcceptedSettings returns every setting that a plan of the scenario may contain.
+// acceptedSettings returns every setting that a plan of the scenario may contain.
 // Those of other built-in designs and workloads are accepted and ignored.
-func (s Scenario) AcceptedSettings() []scenario.Setting {
+func (s Scenario) acceptedSettings() []scenario.Setting {
 	builtin, own := slices.Clone(s.catalog.Settings), slices.Concat(s.design.Settings, s.workload.Settings)
 
 	// A workload that was written before register had the setting "table" may have one of its own.
@@ -128,7 +128,7 @@ func (s Scenario) InputWarnings(p faults.Plan) (warnings []string) {
 
 // readSettings reads and validates the scenario and config lines of a plan.
 func (s Scenario) readSettings(p faults.Plan) (set Settings, v *scenario.Values, err error) {
-	known := s.AcceptedSettings()
+	known := s.acceptedSettings()
 	if s.custom != nil { // its engine interprets its own keys, even if ours have the same names
 		p = setting.WithoutConfig(p, s.design.Settings)
 	}
@@ -147,13 +147,13 @@ func (s Scenario) Aliases() faults.Aliases {
 
 // NormalizeSetting translates a setting as a user typed it into one of AcceptedSettings.
 func (s Scenario) NormalizeSetting(typed faults.KV) (faults.KV, error) {
-	return setting.Normalize(typed, s.AcceptedSettings(), s.Aliases())
+	return setting.Normalize(typed, s.acceptedSettings(), s.Aliases())
 }
 
 // Set changes one setting of a plan, on the line it belongs to, and checks the
 // value. It accepts the spellings of NormalizeSetting.
 func (s Scenario) Set(p faults.Plan, key, value string) (faults.Plan, error) {
-	p, err := setting.Set(p, faults.KV{Key: key, Value: value}, s.AcceptedSettings(), s.Aliases())
+	p, err := setting.Set(p, faults.KV{Key: key, Value: value}, s.acceptedSettings(), s.Aliases())
 	if err == nil {
 		_, _, err = s.readSettings(p)
 	}

@@ -19,7 +19,7 @@ type tuner struct{ Scenario }
 
 func (sc tuner) Space() faults.Space {
 	space := sc.Scenario.Space
-	space.Profile = ProfileOf(sc.Scenario)
+	space.Profile = profileOf(sc.Scenario)
 	return space
 }
 

@@ -12,8 +12,8 @@ import (
 	"tornpage/sim/trace"
 )
 
-// MaxDigests is how many events a Course keeps one by one: 1 MiB of text.
-const MaxDigests = 1 << 18
+// maxDigests is how many events a Course keeps one by one: 1 MiB of text.
+const maxDigests = 1 << 18
 
 // Course is what a run did, event by event, in three bytes each: kind, process
 // and 12 bits of the running hash, which takes all events before into account.
@@ -44,11 +44,11 @@ func (c *Course) see(w *sim.World, e *trace.Event) {
 	if e.N%c.Every != 0 {
 		return
 	}
-	if len(c.digests) == MaxDigests {
-		for i := range MaxDigests / 2 {
+	if len(c.digests) == maxDigests {
+		for i := range maxDigests / 2 {
 			c.digests[i] = c.digests[2*i+1]
 		}
-		c.digests = c.digests[:MaxDigests/2]
+		c.digests = c.digests[:maxDigests/2]
 		c.Every *= 2
 		if e.N%c.Every != 0 {
 			return

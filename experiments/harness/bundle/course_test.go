@@ -32,14 +32,14 @@ func notes(t *testing.T, n, other uint64) *Course {
 
 // A long run keeps fewer events, and a split is still enclosed.
 func TestLongCourse(t *testing.T) {
-	const n = 2*MaxDigests + 7
+	const n = 2*maxDigests + 7
 	a := notes(t, n, 0)
 	require.Equal(t, uint64(4), a.Every)
 	require.Len(t, a.digests, n/4)
 	text, err := parseCourse(&section{text: a.text()})
 	require.NoError(t, err)
 	require.Equal(t, a, text)
-	for _, other := range []uint64{1, 4, 5, MaxDigests, n - 1, n} {
+	for _, other := range []uint64{1, 4, 5, maxDigests, n - 1, n} {
 		s, differs := a.Split(notes(t, n, other))
 		require.True(t, differs)
 		require.LessOrEqual(t, s.Event-s.Every+1, other)

@@ -119,13 +119,6 @@ func (l *Log) Stamp() {
 	}
 }
 
-// WriterUnreachable records that a client has tried in vain to reach the writer, from the given time until now.
-func (l *Log) WriterUnreachable(client string, since time.Duration) {
-	if l != nil {
-		l.Unreachable(client, false, since, l.world.Now())
-	}
-}
-
 // Unreachable records that a client could not reach the writer or a replica between two times.
 func (l *Log) Unreachable(client string, isReplica bool, from, to time.Duration) {
 	if l != nil {

@@ -26,8 +26,8 @@ const (
 	Slowdown      Kind = "slowdown"
 )
 
-// NeedlessSteps needs reruns, which the runs of many seeds lack, and so it has no Figure.
-const NeedlessSteps = Kind("needless-steps")
+// needlessSteps needs reruns, which the runs of many seeds lack, and so it has no Figure.
+const needlessSteps = Kind("needless-steps")
 
 // nextLine begins a detail of a statement.
 const nextLine = "\n  "

@@ -234,6 +234,6 @@ func (w *writer) writeNeedlessSteps() {
 		return
 	}
 
-	s := Statement{Kind: NeedlessSteps, From: steps[0].From, To: steps[0].From, Faults: actionsOf(steps), Numbers: Numbers{"steps": int64(len(steps))}}
+	s := Statement{Kind: needlessSteps, From: steps[0].From, To: steps[0].From, Faults: actionsOf(steps), Numbers: Numbers{"steps": int64(len(steps))}}
 	w.add(s, "No statement depends on "+w.listSteps(steps))
 }

@@ -159,7 +159,7 @@ func (x *Checked) awaitClients() sim.Why {
 }
 
 // RemainingWork counts the clients' remaining operations, and the commits that they still owe after the faults.
-func (x *Checked) RemainingWork() int { return x.RemainingOps() + x.Allowance.OwedCommits() }
+func (x *Checked) RemainingWork() int { return x.remainingOps() + x.Allowance.OwedCommits() }
 
 // runFaults runs until the faults end: at the planned time, or earlier if a mark
 // or an event triggers a quiet step.
@@ -182,7 +182,7 @@ func (x *Checked) runFaults() sim.Why {
 func (x *Checked) Final() sim.Why {
 	// The crash can free a stuck client, which then finishes during the audit.
 	x.Unfinished = x.Allowance.DescribeUnfinished()
-	if x.RemainingOps() > 0 || x.Unfinished != "" {
+	if x.remainingOps() > 0 || x.Unfinished != "" {
 		stall := x.Allowance.DiagnoseStall()
 		stall.At = x.World.Now()
 		x.ClientStall = &stall

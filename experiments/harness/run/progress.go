@@ -80,7 +80,7 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 	if v.Green() && x.failedStart {
 		v.Result, v.What = checkers.Broken, "a server does not start after the final power cut"
 	}
-	if n := x.RemainingOps(); v.Green() && n > 0 {
+	if n := x.remainingOps(); v.Green() && n > 0 {
 		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.plannedOps(), x.StallLimit(x.Limit(LoadBound)))
 		if x.Abandoned != nil {
 			v.What = fmt.Sprintf("%d of %d operations did not run: %v", n, x.plannedOps(), x.Abandoned)

@@ -7,7 +7,6 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/faults"
-	"tornpage/sim"
 	"tornpage/sim/trace"
 )
 
@@ -68,12 +67,6 @@ func (m *Traced) TimeOf(event uint64) time.Duration { return m.narration.log.Tim
 
 // LastEventAt returns the last event up to a time, in a run with Options.TimeEveryEvent.
 func (m *Traced) LastEventAt(at time.Duration) uint64 { return uint64(m.narration.log.LastEventAt(at)) }
-
-// UndoneFiles names what a machine's power failure undid, as narrative.UndoneFiles does.
-func (m *Traced) UndoneFiles(machine string, at time.Duration) (files, directoryChanges string) {
-	disks := slices.DeleteFunc(slices.Clone(m.Crashes), func(c sim.Crash) bool { return c.Machine != machine || c.At != at })
-	return narrative.UndoneFiles(disks, m.Evidence)
-}
 
 // Pages returns the history of the run's pages, or nil if it has no statements. Without Options.Pages it has only the tears.
 func (m *Traced) Pages() *pagehistory.History { return m.narration.log.Pages() }

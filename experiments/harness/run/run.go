@@ -239,8 +239,8 @@ func (x *Run) ClientEnded() {
 	}
 }
 
-// RemainingOps returns how many of the plan's operations have not run yet.
-func (x *Run) RemainingOps() (n int) {
+// remainingOps returns how many of the plan's operations have not run yet.
+func (x *Run) remainingOps() (n int) {
 	for _, c := range x.Clients {
 		if !c.Finished {
 			n += max(0, c.Ops-c.Done)

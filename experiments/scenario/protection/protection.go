@@ -82,8 +82,8 @@ func Read(v *scenario.Values) Config {
 	return c
 }
 
-// UsesImages reports whether a protection relies on full-page images.
-func UsesImages(name string) bool { return name == FPW || name == CompressedFPW }
+// usesImages reports whether a protection relies on full-page images.
+func usesImages(name string) bool { return name == FPW || name == CompressedFPW }
 
 // ImagesOff reports whether a plan's config line turns full-page writes off, and by which setting.
 func ImagesOff(config []faults.KV) (by faults.KV, off bool) {
@@ -91,7 +91,7 @@ func ImagesOff(config []faults.KV) (by faults.KV, off bool) {
 		return faults.KV{Key: "fpw", Value: value}, !faults.NewValues("", config).Bool("fpw", true)
 	}
 	name, given := faults.Lookup(config, Key)
-	return faults.KV{Key: Key, Value: name}, given && !UsesImages(name)
+	return faults.KV{Key: Key, Value: name}, given && !usesImages(name)
 }
 
 // Guarantees returns the standard guarantees, less those that a damaged page breaks if the plan turns a safeguard off.

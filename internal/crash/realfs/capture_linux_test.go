@@ -45,7 +45,7 @@ func TestKnownCasesRoundTrip(t *testing.T) {
 	cases, err := Known()
 	require.NoError(t, err)
 	for _, c := range cases {
-		again, err := ParseCases(c.String())
+		again, err := parseCases(c.String())
 		require.NoError(t, err)
 		require.Equal(t, []Case{c}, again)
 		for _, o := range c.Observations {

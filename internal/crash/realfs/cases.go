@@ -48,8 +48,8 @@ func (c Case) String() string {
 	return text
 }
 
-// ParseCases reads what Case.String wrote, and skips comments.
-func ParseCases(text string) (cases []Case, err error) {
+// parseCases reads what Case.String wrote, and skips comments.
+func parseCases(text string) (cases []Case, err error) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
@@ -95,7 +95,7 @@ func Known() ([]Case, error) {
 		}
 		text = append(text, more...)
 	}
-	return ParseCases(string(text))
+	return parseCases(string(text))
 }
 
 // File is a file or directory in a state.

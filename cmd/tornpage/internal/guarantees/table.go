@@ -87,8 +87,8 @@ type violation struct {
 // Name returns the design with its settings.
 func (r *row) Name() string { return strings.TrimSpace(r.Design + " " + r.Settings) }
 
-// IsBrokenPromise reports whether a run violated a guarantee that the design declares.
-func (c *cell) IsBrokenPromise() bool { return c.Declared && c.Violation != nil }
+// isBrokenPromise reports whether a run violated a guarantee that the design declares.
+func (c *cell) isBrokenPromise() bool { return c.Declared && c.Violation != nil }
 
 // rowsOf returns the rows of the named designs, or of all. With settings, each design has that one row.
 func rowsOf(names, settings []string) (rows []*row, err error) {
@@ -221,7 +221,7 @@ func (t *table) count(match func(*cell) bool) (n int) {
 func (t *table) verdict() checkers.Result {
 	hasOtherFailure := slices.ContainsFunc(t.Rows, func(r *row) bool { return r.Other != nil })
 	switch {
-	case t.count((*cell).IsBrokenPromise) > 0:
+	case t.count((*cell).isBrokenPromise) > 0:
 		return checkers.Broken
 	case hasOtherFailure || t.count(isUntestedPromise) > 0:
 		return checkers.Undecided

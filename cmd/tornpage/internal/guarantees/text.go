@@ -59,7 +59,7 @@ func (t *table) Headline() (verdict, reason string) {
 	untested := t.count(isUntestedPromise)
 	switch {
 	case t.Result == checkers.Broken:
-		return "FAILED", fmt.Sprintf("%d of %s broken", t.count((*cell).IsBrokenPromise), declared)
+		return "FAILED", fmt.Sprintf("%d of %s broken", t.count((*cell).isBrokenPromise), declared)
 	case untested > 0:
 		return "INCONCLUSIVE", fmt.Sprintf("no run tested %d of %s", untested, declared)
 	case t.Result == checkers.Undecided:
@@ -73,7 +73,7 @@ func (t *table) Headline() (verdict, reason string) {
 
 // Word returns the cell's outcome. A broken promise has the headline's word, so that it stands out without colours.
 func (c *cell) Word() string {
-	if c.IsBrokenPromise() {
+	if c.isBrokenPromise() {
 		return "FAILED"
 	}
 	return string(c.Outcome)
@@ -89,7 +89,7 @@ func (c *cell) Detail() string {
 		return "no run had anything to judge; try more --seeds"
 	case c.Outcome == unbroken:
 		return evidence + "; it is not promised, so either the promise or the search is too weak"
-	case c.IsBrokenPromise():
+	case c.isBrokenPromise():
 		return "the design promises this. " + c.Violation.What
 	case c.Violation != nil:
 		return c.Violation.What
@@ -185,7 +185,7 @@ func (c *cell) paint(a *app.App, text string) string {
 	switch {
 	case c.Outcome == held:
 		return a.Paint(app.Green, text)
-	case c.IsBrokenPromise():
+	case c.isBrokenPromise():
 		return a.Paint(app.Red, text)
 	case c.Outcome == notApplicable:
 		return text

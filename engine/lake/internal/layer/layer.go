@@ -135,8 +135,8 @@ func (l *Layer) Fields(c *codec.Codec) {
 	codec.List(c, &l.Files)
 }
 
-// VisibleAt reports whether a read at lsn may use the layer.
-func (l *Layer) VisibleAt(lsn wal.LSN) bool { return l.Start < lsn || l.End <= lsn }
+// visibleAt reports whether a read at lsn may use the layer.
+func (l *Layer) visibleAt(lsn wal.LSN) bool { return l.Start < lsn || l.End <= lsn }
 
 // FileFor returns the file whose key range includes key, or nil.
 func (l *Layer) FileFor(key Key) *File {
@@ -165,7 +165,7 @@ func (s Stack) At(lsn wal.LSN) Stack {
 }
 
 func (s Stack) span(lsn wal.LSN) (from, to int) {
-	to = sort.Search(len(s), func(i int) bool { return !s[i].VisibleAt(lsn) })
+	to = sort.Search(len(s), func(i int) bool { return !s[i].visibleAt(lsn) })
 	from = max(to-1, 0)
 	for from > 0 && s[from].Kind != ImageLayer {
 		from--

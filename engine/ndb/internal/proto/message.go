@@ -137,7 +137,7 @@ func (m *Message) requestFields(c *codec.Codec) {
 	c.U32(&m.Call)
 	codec.Enum(c, &m.Client, maxNodes, "SQL node")
 	codec.Enum(c, &m.Coordinator, MaxDataNodes, "coordinator")
-	codec.Enum(c, &m.Route, CatalogRoute+1, "route")
+	codec.Enum(c, &m.Route, catalogRoute+1, "route")
 	switch m.Kind {
 	case KeyRequest:
 		m.Op.fields(c)

@@ -127,14 +127,14 @@ func (b Bucket) group(n uint32) uint32 {
 // the rows that are moving to a new node group, and one for the others.
 type Route uint8
 
-// CatalogRoute visits every member, because the catalog is fully replicated.
-const CatalogRoute Route = 2 * MaxDataNodes
+// catalogRoute visits every member, because the catalog is fully replicated.
+const catalogRoute Route = 2 * MaxDataNodes
 
 // Placement maps rows to replica chains in one view.
 type Placement struct {
 	replicas, groups uint32
 	growing          bool
-	chains           [CatalogRoute + 1][]NodeID
+	chains           [catalogRoute + 1][]NodeID
 }
 
 // DataThreads returns how many of a node's execution threads hold rows. As in NDB, which calls
@@ -169,14 +169,14 @@ func (c *Config) Place(v *View) *Placement {
 		p.chains[2*preferred] = chain(active&^lower, active&lower, starting)
 		p.chains[2*preferred+1] = chain(active&^lower, active&lower, starting, newGroup)
 	}
-	p.chains[CatalogRoute] = chain(v.Active, v.Starting)
+	p.chains[catalogRoute] = chain(v.Active, v.Starting)
 	return p
 }
 
 // Route returns the route of a row.
 func (p *Placement) Route(table TableID, b Bucket) Route {
 	if table == CatalogTable {
-		return CatalogRoute
+		return catalogRoute
 	}
 	route := Route(2 * (b.group(p.groups)*p.replicas + uint32(b)%p.replicas))
 	if p.growing && b.group(p.groups+1) == p.groups {

@@ -10,8 +10,8 @@ import (
 	"tornpage/engine/querycache/internal/link"
 )
 
-// MemcachedPort is where ServeMemcached listens.
-const MemcachedPort host.Port = 135
+// memcachedPort is where ServeMemcached listens.
+const memcachedPort host.Port = 135
 
 // MaxTTL is the longest expiry time. Memcached reads a larger number as a date.
 const MaxTTL = 30 * 24 * time.Hour
@@ -63,7 +63,7 @@ func (c *Memcached) call(request []byte) []byte {
 
 // Dial implements link.Protocol.
 func (c *Memcached) Dial() (host.Conn, error) {
-	conn, err := c.m.Dial(c.m.Lookup(c.process), MemcachedPort)
+	conn, err := c.m.Dial(c.m.Lookup(c.process), memcachedPort)
 	if err != nil {
 		c.m.Logf("query cache: cannot connect to memcached, so queries go to the database: %v", err)
 	}

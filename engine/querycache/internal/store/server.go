@@ -14,7 +14,7 @@ import (
 // flush_all. It keeps the items in a Shmem and ignores their flags.
 func ServeMemcached(m host.Machine, limits Limits) {
 	items := NewShmem(m, limits)
-	m.Listen(MemcachedPort, func(conn host.Conn) {
+	m.Listen(memcachedPort, func(conn host.Conn) {
 		var r reader
 		answer := func(words [][]byte, value []byte) error {
 			m.Charge(host.WorkMessage, 2)

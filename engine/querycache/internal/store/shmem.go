@@ -7,8 +7,8 @@ import (
 	"tornpage/engine/host"
 )
 
-// ItemOverhead is the space that an item takes besides its value, in bytes.
-const ItemOverhead = 64
+// itemOverhead is the space that an item takes besides its value, in bytes.
+const itemOverhead = 64
 
 // Limits bounds a Shmem. TotalSize must be at least BlockSize.
 type Limits struct {
@@ -60,7 +60,7 @@ func (s *Shmem) Get(key Key) ([]byte, bool) {
 // Set implements Store. A value that does not fit into a block is dropped.
 func (s *Shmem) Set(key Key, value []byte, ttl time.Duration) {
 	s.Delete(key)
-	size := len(value) + ItemOverhead
+	size := len(value) + itemOverhead
 	if size > s.limits.BlockSize {
 		return
 	}

@@ -79,7 +79,7 @@ type unmarked struct{ host.Machine }
 func (unmarked) Mark(string) {}
 
 func TestShmemEvictsOldestBlock(t *testing.T) {
-	s := NewShmem(unmarked{}, Limits{TotalSize: 4 * ItemOverhead, BlockSize: 2 * ItemOverhead, MaxItems: 100})
+	s := NewShmem(unmarked{}, Limits{TotalSize: 4 * itemOverhead, BlockSize: 2 * itemOverhead, MaxItems: 100})
 	for key := range byte(5) {
 		s.Get(Key{0}) // reading does not protect it
 		s.Set(Key{key}, nil, 0)
@@ -100,7 +100,7 @@ func TestShmemKeepsItsLimits(t *testing.T) {
 				s.Set(key, make([]byte, size), 0)
 				latest[key] = size
 				_, ok := s.Get(key)
-				require.Equal(t, size+ItemOverhead <= limits.BlockSize, ok)
+				require.Equal(t, size+itemOverhead <= limits.BlockSize, ok)
 			},
 			"delete": func(t *rapid.T) {
 				key := Key{keys.Draw(t, "key")}
@@ -111,7 +111,7 @@ func TestShmemKeepsItsLimits(t *testing.T) {
 				used := 0
 				for key, it := range s.items {
 					require.Len(t, it.value, latest[key])
-					used += len(it.value) + ItemOverhead
+					used += len(it.value) + itemOverhead
 				}
 				require.LessOrEqual(t, int64(used), limits.TotalSize)
 				require.LessOrEqual(t, len(s.items), limits.MaxItems)

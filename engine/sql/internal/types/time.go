@@ -23,8 +23,8 @@ const (
 // FromTime returns t as a timestamp.
 func FromTime(t time.Time) row.Value { return row.NewTimestamp(t.UnixMicro() - epoch) }
 
-// ToTime returns a date or timestamp as a time in UTC.
-func ToTime(v row.Value) time.Time { return time.UnixMicro(v.N + epoch).UTC() }
+// toTime returns a date or timestamp as a time in UTC.
+func toTime(v row.Value) time.Time { return time.UnixMicro(v.N + epoch).UTC() }
 
 // NewDate returns the date that many days after 2000-01-01.
 func NewDate(days int64) (row.Value, error) {
@@ -52,9 +52,9 @@ func roundTimestamp(v row.Value, digits int) (row.Value, error) {
 
 func appendTime(dst []byte, t Type, v row.Value) []byte {
 	if t == Date {
-		return ToTime(v).AppendFormat(dst, time.DateOnly)
+		return toTime(v).AppendFormat(dst, time.DateOnly)
 	}
-	dst = ToTime(v).AppendFormat(dst, time.DateTime+".999999")
+	dst = toTime(v).AppendFormat(dst, time.DateTime+".999999")
 	if t == Timestamptz {
 		dst = append(dst, "+00"...)
 	}

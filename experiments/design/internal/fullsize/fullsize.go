@@ -55,8 +55,8 @@ type View struct {
 	isAsking bool          // the policy is being asked about a page, during which the clock stands
 }
 
-// NewView returns the view for the factor in the run's plan.
-func NewView(env *scenario.Env) *View {
+// newView returns the view for the factor in the run's plan.
+func newView(env *scenario.Env) *View {
 	v := &View{Env: env, simulated: env, Factors: Factors{1, 1, 1}, lastBlock: map[page.Rel]uint32{}}
 	if env.Mode == scenario.Measured {
 		v.Factors = ReadFactors(env.Values)

@@ -56,7 +56,7 @@ type change struct {
 
 // NewLocalPolicy creates the user's policy for a measured run.
 func NewLocalPolicy(env *scenario.Env, m host.Machine, newPolicy func(*scenario.Env, host.Machine) local.ImagePolicy) *LocalPolicy {
-	p := &LocalPolicy{view: NewView(env), server: m.Name(), pages: map[page.ID]*pageCopies{}}
+	p := &LocalPolicy{view: newView(env), server: m.Name(), pages: map[page.ID]*pageCopies{}}
 	p.view.call(func() { p.user = newPolicy(p.view.Env, machine{m, p.view}) })
 	return p
 }

@@ -26,10 +26,10 @@ var (
 	Link       = newChange("link", 0) // any other new name, such as a directory
 	Rename     = newChange("rename", 0)
 	Unlink     = newChange("unlink", 0)
-	Attributes = newChange("attributes", 0)
+	attributes = newChange("attributes", 0)
 	Store      = &Call{Name: "store", Ends: "store.ends"} // to a mapping
 	Sync       = &Call{Name: "sync", Begins: "sync.begins", Ends: "sync.ends", Faults: Stall}
-	SyncAll    = &Call{Name: "syncfs", Begins: "syncfs.begins", Ends: "syncfs.ends", Faults: Stall}
+	syncAll    = &Call{Name: "syncfs", Begins: "syncfs.begins", Ends: "syncfs.ends", Faults: Stall}
 
 	Listen  = &Call{Name: "listen", Ends: "listen.ends"}
 	Connect = &Call{Name: "connect", Begins: "connect.begins", Faults: Reset}
@@ -44,7 +44,7 @@ var (
 
 // Calls lists all sorts of call.
 var Calls = []*Call{
-	Open, Read, Create, Write, Truncate, Allocate, Link, Rename, Unlink, Attributes, Store, Sync, SyncAll,
+	Open, Read, Create, Write, Truncate, Allocate, Link, Rename, Unlink, attributes, Store, Sync, syncAll,
 	Listen, Connect, Accept, Send, Receive, Close, Lock, ProcessExit,
 }
 
@@ -76,11 +76,11 @@ func fileCallOf(args [7]int64) *Call {
 	case unix.SYS_UNLINKAT:
 		return Unlink
 	case unix.SYS_FCHMOD, unix.SYS_FCHMODAT, unix.SYS_FCHMODAT2, unix.SYS_FCHOWN, unix.SYS_FCHOWNAT, unix.SYS_UTIMENSAT:
-		return Attributes
+		return attributes
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC:
 		return Sync
 	case unix.SYS_SYNC, unix.SYS_SYNCFS:
-		return SyncAll
+		return syncAll
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 	"syscall"
 )
 
-// GuestTag is the build tag of everything that is built for the simulator.
-const GuestTag = "tornpage_guest"
+// guestTag is the build tag of everything that is built for the simulator.
+const guestTag = "tornpage_guest"
 
 // renameRawCalls gives other names to the assembly functions of x/sys/unix that enter the kernel
 // directly. The guest package defines the original names. An overlay cannot do this, because
@@ -66,7 +66,7 @@ func (t *Toolchain) Build(ctx context.Context, target Target) (*os.File, error) 
 }
 
 func (t *Toolchain) command(ctx context.Context, target Target, args ...string) *exec.Cmd {
-	tags := strings.Join(append(slices.Clone(target.Tags), GuestTag, "timetzdata"), ",") // the simulated disk has no time zone files
+	tags := strings.Join(append(slices.Clone(target.Tags), guestTag, "timetzdata"), ",") // the simulated disk has no time zone files
 	if !slices.Contains(args, "-overlay") {
 		args = append(args, "-overlay", t.overlayFile())
 	}
