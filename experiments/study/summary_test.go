@@ -40,7 +40,7 @@ func TestOnlyWrongDataIsCorrupt(t *testing.T) {
 		{"local/mine", []string{"my-invariant"}, Corrupt},
 		{"local/mine", []string{"synced"}, RuleBroken},
 	} {
-		r := &run.Result{Plan: faults.Plan{Scenario: c.scenario}}
+		r := &run.Result{Plan: faults.Plan{Scenario: c.scenario}, Evidence: run.NoEvidence{}}
 		for _, check := range c.broken {
 			r.Verdicts = append(r.Verdicts, checkers.Verdict{Check: check, Result: checkers.Broken})
 		}

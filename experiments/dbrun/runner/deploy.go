@@ -30,7 +30,7 @@ func (s Scenario) KillPlan(seed uint64, kills int) (faults.Plan, error) {
 	return deploy.Scenario(s.buildReal).WithKills(s.Plan(seed), kills)
 }
 
-// BuildServers builds a design in the mode scenario.Served; see experiments.BuildServers.
+// BuildServers builds a design in the mode scenario.Served.
 func (c *Catalog) BuildServers(d scenario.Design, config []faults.KV) (*scenario.Env, sim.Config, error) {
 	s, err := c.Compose(d.Name+"/serve", d, scenario.Workload{Name: "serve", Requires: scenario.Tables, AuditsPast: true, New: noDriver})
 	if err != nil {

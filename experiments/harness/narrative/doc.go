@@ -4,7 +4,7 @@
 // Three passes follow:
 //
 //  1. Detect derives Findings from those two, the history and the design's MarkMeanings. They have no text.
-//  2. Package triage/rerun optionally gives each Episode of harm its Cause.
+//  2. Package harness/rerun optionally gives each Episode of harm its Cause.
 //  3. A writer puts the findings into words, as Statements or as Highlights. The Chart needs no cause.
 //
 // There is at most one Statement of each Kind, except that stalls with different causes each have their own. What did not happen is left out, and so is what the run does

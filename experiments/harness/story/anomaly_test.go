@@ -10,7 +10,7 @@ import (
 	"tornpage/experiments/harness/run"
 )
 
-// TestHeadlines covers the anomalies that no correct design shows. Package experiments/story hunts the others.
+// TestHeadlines covers the anomalies that no correct design shows. Package experiments/internal/storytest hunts the others.
 func TestHeadlines(t *testing.T) {
 	const first = "tornpage history 1\nboot w/1 0 end 0/8\nop 1 c1 w/1 put k1=5 committed @0/10 10..14\n"
 	for _, c := range []struct{ name, check, history, headline string }{

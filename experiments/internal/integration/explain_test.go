@@ -89,7 +89,7 @@ func TestExplainStaysShort(t *testing.T) {
 	}
 	long := strings.Repeat("very long\nand in lines ", 60)
 	v := checkers.Verdict{Check: "durable", Result: checkers.Broken, What: long, Ops: ops, Details: []string{long, long, long, long, long}}
-	m := &run.Traced{Result: &run.Result{History: h, Verdicts: []checkers.Verdict{{Check: "linear", Result: checkers.Broken}, v}}}
+	m := &run.Traced{Result: &run.Result{Evidence: run.NoEvidence{}, History: h, Verdicts: []checkers.Verdict{{Check: "linear", Result: checkers.Broken}, v}}}
 	m.Failure = &sim.Failure{Process: "db", Value: errors.New("gone"), Stack: "tornpage/engine/local.(*Storage).Open(0x1)\n"}
 	lines := m.Explain("x")
 	require.LessOrEqual(t, len(lines), run.MaxLines)

@@ -128,7 +128,7 @@ func TestInterruptKeepsTheSmallestSoFar(t *testing.T) {
 		Context: ctx, Step: func(int, shrink.Size) { cancel() }, Found: func(m *run.Traced) { found = m },
 		Run: func(p faults.Plan) (*run.Traced, error) {
 			always := checkers.Verdict{Check: "toy", Result: checkers.Broken}
-			return &run.Traced{Result: &run.Result{Plan: p, Verdicts: []checkers.Verdict{always}}}, nil
+			return &run.Traced{Result: &run.Result{Evidence: run.NoEvidence{}, Plan: p, Verdicts: []checkers.Verdict{always}}}, nil
 		},
 	})
 	require.NoError(t, err)

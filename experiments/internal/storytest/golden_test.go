@@ -86,7 +86,7 @@ func TestWords(t *testing.T) {
 			}
 			want, err := os.ReadFile(file)
 			require.NoError(t, err)
-			require.Equal(t, string(want), words(s)+uptime(s), "go test ./experiments/story -run Words -rewrite writes it anew")
+			require.Equal(t, string(want), words(s)+uptime(s), "go test ./experiments/internal/storytest -run Words -rewrite writes it anew")
 		})
 	}
 }
