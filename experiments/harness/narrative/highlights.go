@@ -111,6 +111,8 @@ func (h highlight) rankOf(line int, text string, isFirst bool) int {
 		return furtherSentence
 	case line == 0:
 		return otherSentence
+	case h.Kind == ServerEvents && isEssential && isFirst: // why a server stopped matters more than another stall of reads
+		return furtherSentence
 	case h.isEssential && h.Kind != ReadOutage && h.Kind != StaleReads:
 		return essentialDetail
 	}

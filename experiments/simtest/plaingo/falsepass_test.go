@@ -30,7 +30,7 @@ func TestFailureInCallback(t *testing.T) {
 
 func TestRecoveredRuntimeError(t *testing.T) {
 	var table map[string]int
-	s := readOnly(func() {
+	s := serving(func() {
 		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {
 				table[r.URL.Path]++
@@ -199,7 +199,7 @@ func TestSizeLimits(t *testing.T) {
 }
 
 func TestEveryPlanHasProbes(t *testing.T) {
-	s := readOnly(func() {
+	s := serving(func() {
 		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {
 				http.Error(w, "read-only", http.StatusForbidden)

@@ -80,9 +80,12 @@ func outputOf(t *testing.T, s plaingo.Scenario) string {
 	return r.output.String()
 }
 
+// serving is a scenario whose server is a function.
+func serving(main func()) plaingo.Scenario { return scenario(plaingo.Server{Main: main}) }
+
 // readOnly is a scenario whose plans need no storage, because they only read. Its server may drop what the probes write.
 func readOnly(main func()) plaingo.Scenario {
-	s := scenario(plaingo.Server{Main: main})
+	s := serving(main)
 	s.Evicts = true
 	return s
 }
@@ -164,7 +167,7 @@ func TestServerThatCannotRestartGetsAReport(t *testing.T) {
 	setFlag(t, "tornpage.shrink", "0")
 	removeSavedPlans(t)
 
-	s := readOnly(func() {
+	s := serving(func() {
 		if err := os.Mkdir("lock", 0o700); err != nil {
 			log.Fatal(err)
 		}

@@ -30,7 +30,7 @@ func only(faults ...string) []string {
 
 // functionStore is a scenario whose server calls start, and then serves requests one at a time with the functions that it returns.
 func functionStore(skipFaults []string, start func() (put func(key, value string), get func(key string) string)) plaingo.Scenario {
-	s := readOnly(func() {
+	s := serving(func() {
 		put, get := start()
 		var mu sync.Mutex
 		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -138,7 +138,7 @@ func hastyStore() plaingo.Scenario {
 func unlockingStore() plaingo.Scenario {
 	var mu sync.Mutex
 	values, cache := map[string]string{}, map[string]string{}
-	s := readOnly(func() {
+	s := serving(func() {
 		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			mu.Lock()

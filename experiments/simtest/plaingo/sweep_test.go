@@ -35,7 +35,7 @@ func TestSweepReportsItsPoints(t *testing.T) {
 // without faults reaches that code, so only a pair of disturbances finds it.
 func TestSweepReachesRecovery(t *testing.T) {
 	onlySweep(t)
-	s := readOnly(func() {
+	s := serving(func() {
 		if _, err := os.Stat("repairing"); err == nil {
 			log.Print("a repair was interrupted")
 		}

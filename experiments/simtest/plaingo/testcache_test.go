@@ -48,7 +48,7 @@ func TestEditsOutsideTheModuleAreNotCached(t *testing.T) {
 	write("library/library.go", "package library\nfunc Open() {}")
 	write("store/go.mod", "module example.com/store\ngo 1.26\nrequire example.com/library v0.0.0\nreplace example.com/library => ../library")
 	write("store/main.go", server)
-	write("store/check.sh", "exit 0")
+	write("store/check.sh", `test -s "$1/kept"`)
 	write("store/simtest/go.sum", read(root+"/go.sum"))
 	write("store/simtest/go.mod", strings.Replace(read(root+"/go.mod"), "module tornpage", "module example.com/store/simtest", 1)+
 		"\nrequire tornpage v0.0.0\nreplace tornpage => "+root)
@@ -57,8 +57,9 @@ func TestEditsOutsideTheModuleAreNotCached(t *testing.T) {
 		import ("os/exec"; "testing"; "tornpage/experiments/crashtest")
 		func TestScript(t *testing.T) {
 			crashtest.Run(t, crashtest.Test{
+				Setup:    func(fsys *crashtest.FS) error { return fsys.WriteFile("kept", []byte("old"), 0o644) },
 				Workload: func(fsys *crashtest.FS) error { return fsys.WriteFile("config", []byte("new"), 0o644) },
-				CheckDir: func(string, []string) error { return exec.Command("sh", "../../check.sh").Run() },
+				CheckDir: func(dir string, _ []string) error { return exec.Command("sh", "../../check.sh", dir).Run() },
 			})
 		}`)
 	require.Regexp(t, `^ok .*\nok .*\n$`, goTest())
