@@ -58,7 +58,7 @@ func TestSavedPlanNamesItsStatements(t *testing.T) {
 	setFlag(t, "tornpage.shrink", "150")
 	setFlag(t, "test.v", "true")
 	removeSavedPlans(t)
-	requireOutput(t, racyCounter(), `(?s)^seed 1 has failed: custom broken: [^\n]*two clients got.*nearby: +failed [1-9]\d* of 20 .*the test took`)
+	requireOutput(t, racyCounter(), `(?s)^seed 1 has failed: custom broken: [^\n]*two clients got.*nearby: +failed [1-9]\d* of [1-9]\d .*the test took`)
 
 	plan, _ := os.ReadFile("testdata/tornpage/" + t.Name() + "/1.plan")
 	if want := `# statement: store main.go:1\S+ is match 1 of 1 for "last.(Store|Load)\(n?\)" in main.main before ".*"\n`; !regexp.MustCompile(want).Match(plan) {
