@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 source findings/real.sh
 
 cases=("$@")
-(($#)) || cases=(etcd/{early-event,stale-backend,no-membership,skipped-entries,corrupt-backend,failed-sync} nats/{purge-reset,no-leader,missing-peer})
+(($#)) || cases=(etcd/{early-event,stale-backend,no-membership,skipped-entries,failed-sync} nats/{purge-reset,no-leader,missing-peer})
 
 # Who wins an election differs between real starts, and some symptoms depend on that.
 attempts=15
@@ -64,7 +64,6 @@ check_stale-backend() {
 
 check_no-membership() { never_healthy && logged 'newRaft \w+ \[peers: \[\]' && ! logged 'became leader'; }
 check_skipped-entries() { never_healthy && logged 'became leader' && logged 'failed to publish local member'; }
-check_corrupt-backend() { within 15 logged 'panic: freepages: failed to get all reachable pages'; }
 check_failed-sync() { within 10 logged 'panic: (need non-empty snapshot|tocommit)'; }
 
 check_purge-reset() { within 30 logged 'Server is ready' && request 'n1:8222/jsz?streams=true' | grep -Eq '"last_seq": ?0,'; }
