@@ -124,7 +124,7 @@ func TestLogAndTrace(t *testing.T) {
 	text, err := os.ReadFile("events")
 	require.NoError(t, err)
 	require.Equal(t, run.Events, uint64(bytes.Count(text, []byte("\n"))))
-	require.Contains(t, string(text), " world power-off db-m\n")
+	require.Contains(t, string(text), " db-m loses power\n")
 
 	_, stderr, code = call("run", testScenario, "--trace", "no/such/directory/x")
 	require.Equal(t, app.ExitUnknown, code)

@@ -42,7 +42,7 @@ func TestInterruptKeepsPartialResults(t *testing.T) {
 		a := &app.App{Out: &out, Err: cancelOnLog{cancel}, Env: os.Getenv, Now: time.Now}
 		require.Equal(t, app.ExitUnknown, commands.Execute(ctx, a, strings.Fields(line+" --log --trace events")))
 		require.Regexp(t, `(?s)^INTERRUPTED after .*\nevents +[1-9]`, out.String())
-		require.Contains(t, fileText(t, "events"), " boot")
+		require.Contains(t, fileText(t, "events"), " starts (boot 1)")
 		require.NoDirExists(t, "failures")
 	}
 }

@@ -70,7 +70,7 @@ func TestShellShowsAGossipGap(t *testing.T) {
 	lost := regexp.MustCompile(`a message from db to s6 is lost: append of WAL from (\S+)`).FindStringSubmatch(stdout)
 	require.NotNil(t, lost, stdout)
 	require.Contains(t, stdout, "step 1 begins (cut db -> s6)")
-	require.Regexp(t, `s6 sends to s\d: gossip-request.*; arrives in event \d+\n(.*\n)*\d+ messages? in flight`, stdout)
+	require.Regexp(t, `s6 sends to s\d: gossip-request.*; arrives in event \d+, at \S+\n(.*\n)*\d+ messages? in flight`, stdout)
 	require.Regexp(t, `s6 +boot 1 .* complete `+lost[1], stdout)
 	require.Regexp(t, `s6 receives from s\d: gossip-fill of WAL from `+lost[1], stdout)
 	require.NotContains(t, stdout, "task")

@@ -224,7 +224,6 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 			w.page(w.o.redo.appended(encoded, lsn, id, p))
 			if w.o.witness != nil || w.o.rec.Journal != nil {
 				p = w.o.canonical(id, p)
-				w.o.witness.appended(id, lsn, p)
 				w.o.rec.Journal.Page(id, lsn, p)
 			}
 		}

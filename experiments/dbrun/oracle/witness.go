@@ -19,9 +19,6 @@ type Witness struct {
 	// Logged is a mini-transaction that the log took, with its end. It is valid
 	// until the call returns.
 	Logged func(m *wal.MTR, end wal.LSN)
-	// Appended is a page as the mini-transaction that ends at an LSN left it. It
-	// is valid until the call returns.
-	Appended func(id page.ID, lsn wal.LSN, p *page.Page)
 	// Wrong is the first page that storage gave otherwise than it was appended,
 	// nil if it said that there is none.
 	Wrong func(id page.ID, at wal.LSN, got *page.Page)
@@ -74,12 +71,6 @@ func (w *Witness) position(o checkers.Observation) {
 func (w *Witness) logged(m *wal.MTR, end wal.LSN) {
 	if w != nil && w.Logged != nil {
 		w.Logged(m, end)
-	}
-}
-
-func (w *Witness) appended(id page.ID, lsn wal.LSN, p *page.Page) {
-	if w != nil && w.Appended != nil {
-		w.Appended(id, lsn, p)
 	}
 }
 

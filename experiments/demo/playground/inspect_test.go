@@ -28,6 +28,7 @@ import (
 type inspectedRun struct {
 	*recording.Recording
 	scenario experiments.Scenario
+	replay   *moment.Replay
 	pages    *pagehistory.History
 }
 
@@ -43,7 +44,9 @@ func inspectPlan(t testing.TB, text string) inspectedRun {
 	rerun, err := sc.Harness().Trace(plan, run.Options{Pages: pages})
 	require.NoError(t, err)
 	require.Equal(t, r.Result.Hash, rerun.Hash, "following pages changes nothing")
-	return inspectedRun{r, sc, pages}
+	replay, err := moment.Record(t.Context(), sc, r.Result.Plan)
+	require.NoError(t, err)
+	return inspectedRun{r, sc, replay, pages}
 }
 
 func (r inspectedRun) steps(machine string, id page.ID) []inspect.Step {
@@ -52,14 +55,14 @@ func (r inspectedRun) steps(machine string, id page.ID) []inspect.Step {
 
 // replayedSectors returns what "tornpage replay --until EVENT --page" prints for a machine.
 func (r inspectedRun) replayedSectors(t *testing.T, machine string, id page.ID, event uint64) (sectors string) {
-	require.NoError(t, moment.Walk(r.scenario, r.Result.Plan, r.Result.History, event, func(m *moment.Moment) uint64 {
-		written, _ := m.Written(id)
-		m.EachOnDisk(id, func(p *page.Page, file string) {
+	m := r.replay.At(event)
+	written, _ := m.Written(id)
+	require.NoError(t, m.Disks(func(disks moment.Disks) {
+		disks.EachPage(id, func(p *page.Page, file string) {
 			if strings.HasPrefix(file, machine+"/") {
 				sectors = moment.Sectors(id, written, p)
 			}
 		})
-		return 0
 	}))
 	return sectors
 }

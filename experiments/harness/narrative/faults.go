@@ -118,3 +118,15 @@ func (s Step) delays() bool {
 	_, isClock := s.Action.(faults.Clock)
 	return !isClock
 }
+
+// FaultsAt returns the lasting faults that act after an event, as a plan writes them. It leaves out kills and power cuts.
+func (r *Record) FaultsAt(event uint64) (active []string) {
+	for _, s := range r.Steps {
+		hasEnded := s.EndEvent != 0 && uint64(s.EndEvent) <= event
+		if uint64(s.Event) <= event && !hasEnded && faults.Lasting(s.Action) && !faults.Describe(s.Action).Crashes {
+			active = append(active, s.Action.String())
+		}
+	}
+	slices.Sort(active)
+	return slices.Compact(active)
+}

@@ -30,6 +30,8 @@ type Record struct {
 	Final      Instant         // the last event before the final crash; zero if the run ended earlier
 	End        Instant
 
+	Transcript *Transcript // nil unless somebody will read the events
+
 	world    *sim.World
 	machines []string
 	running  map[string]int    // by process: its index in Boots
@@ -91,6 +93,10 @@ func NewRecord(w *sim.World, system System, h *checkers.History, evidence Eviden
 
 // See records one event of the trace.
 func (r *Record) See(e *trace.Event) {
+	if r.Transcript != nil {
+		r.Transcript.see(e)
+	}
+
 	switch e.Kind {
 	case trace.Boot:
 		process := r.Processes[e.Who-1]
@@ -147,6 +153,7 @@ func (r *Record) stepAgainst(name string) int {
 
 // StepBegins is called just before the step with this index acts. r may be nil.
 func (r *Record) StepBegins(index int, action faults.Action) {
+	r.noteStep(index, action, "begins")
 	if r == nil || !crashes(action) {
 		return
 	}
@@ -158,6 +165,15 @@ func (r *Record) StepBegins(index int, action faults.Action) {
 	}
 	for _, name := range names {
 		r.targets[name] = target{index + 1, r.world.Now()}
+	}
+}
+
+// StepEnds is called just before the fault of a step is lifted. r may be nil.
+func (r *Record) StepEnds(index int, action faults.Action) { r.noteStep(index, action, "ends") }
+
+func (r *Record) noteStep(index int, action faults.Action, verb string) {
+	if r != nil && r.Transcript != nil {
+		r.Transcript.steps = append(r.Transcript.steps, fmt.Sprintf("step %d %s (%v)", index+1, verb, action))
 	}
 }
 
@@ -185,6 +201,9 @@ func (r *Record) Finish(steps []Step) {
 	}
 
 	r.TornWrites = r.writesTornInBlock()
+	if t := r.Transcript; t != nil {
+		t.complete(len(t.Events), true)
+	}
 
 	for _, opening := range r.History.Boots {
 		i := slices.IndexFunc(r.Boots, func(b Boot) bool {

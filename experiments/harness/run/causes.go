@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/setting"
@@ -16,6 +17,25 @@ func (r *Result) Without(p faults.Plan, steps ...int) faults.Plan {
 		p = p.Removed(n - 1)
 	}
 	return r.withExplicitStress(p)
+}
+
+// AddSteps returns a plan with further steps, given as lines of text. It postpones a quiet step that would end them early.
+func AddSteps(p faults.Plan, lines ...string) (faults.Plan, error) {
+	added, err := faults.Parse("new fault", faults.Print(faults.Plan{Scenario: p.Scenario})+strings.Join(lines, "\n")+"\n")
+	if err != nil {
+		return p, err
+	}
+
+	p = WithoutResult(p.WithSteps(p.Steps))
+	end, ends := added.QuietAt()
+	position := len(p.Steps)
+	for i, step := range slices.Backward(p.Steps) {
+		if _, quiet := step.Action.(faults.Quiet); quiet && ends && step.Trigger.Kind == faults.AtTime {
+			p.Steps[i].Trigger.Time, position = max(step.Trigger.Time, end), i
+		}
+	}
+	p.Steps = slices.Insert(p.Steps, position, added.Steps...)
+	return p, nil
 }
 
 // withExplicitStress adds the setting stress=off to a plan, if the run's own plan has implied that.

@@ -48,7 +48,10 @@ func (x *Run) Inject(p faults.Plan) error {
 			w.Step(step)
 		}
 	}
-	inj.OnEnd = c.end
+	inj.OnEnd = func(step int) {
+		c.end(step)
+		x.record.StepEnds(step, p.Steps[step].Action)
+	}
 	x.inj, x.effects = inj, c
 	return nil
 }

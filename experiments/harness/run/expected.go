@@ -53,16 +53,21 @@ func ExpectedOf(p faults.Plan) (e Expected, ok bool, err error) {
 
 // Expecting is the run's plan, with comments that say what it gave.
 func (m *Traced) Expecting() faults.Plan {
-	p := m.withExplicitStress(m.Plan)
-	p.Comment = slices.DeleteFunc(slices.Clone(p.Comment), func(c string) bool {
-		return strings.HasPrefix(c, expectLine) || strings.HasPrefix(c, hashLine)
-	})
+	p := WithoutResult(m.withExplicitStress(m.Plan))
 	v := m.Worst()
 	text := v.Result.String()
 	if !v.Green() {
 		text = v.Check + " " + text
 	}
 	p.Comment = append(program.Stamp(p.Comment), expectLine+text, fmt.Sprintf("%s%016x", hashLine, m.Hash))
+	return p
+}
+
+// WithoutResult removes the comments that say what a plan gave, which do not apply to an edited one.
+func WithoutResult(p faults.Plan) faults.Plan {
+	p.Comment = slices.DeleteFunc(slices.Clone(p.Comment), func(c string) bool {
+		return strings.HasPrefix(c, expectLine) || strings.HasPrefix(c, hashLine)
+	})
 	return p
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -14,13 +15,14 @@ import (
 
 // Options of one run. They change nothing in it.
 type Options struct {
-	Log       func(at time.Duration, process, line string)
-	MaxEvents uint64                             // 0: 20,000 per operation and at least 20 million
-	Trace     func(w *sim.World, e *trace.Event) // called for every event
-	Witness   *Witness
-	Pages     *pagehistory.History // if set, a traced run fills it
-	Context   context.Context      // if set, stops the run when it is cancelled; see Result.Interrupted
-	System    SystemOptions        // those that only one system has
+	Log        func(at time.Duration, process, line string)
+	MaxEvents  uint64                             // 0: 20,000 per operation and at least 20 million
+	Trace      func(w *sim.World, e *trace.Event) // called for every event
+	Witness    *Witness
+	Pages      *pagehistory.History  // if set, a traced run fills it
+	Transcript *narrative.Transcript // likewise
+	Context    context.Context       // if set, stops the run when it is cancelled; see Result.Interrupted
+	System     SystemOptions         // those that only one system has
 
 	// These are used again from run to run, by one run at a time.
 	Checker *checkers.Checker

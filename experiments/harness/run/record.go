@@ -13,6 +13,9 @@ import (
 // attachRecord shows the new world's events to the run's record, and to a narrative.Log if it will have statements.
 func (x *Run) attachRecord() {
 	x.record = narrative.NewRecord(x.World, x.System.Narrative, &x.Recorder.History, x.System.Evidence)
+	if x.Options.Transcript != nil {
+		x.record.Transcribe(x.Options.Transcript)
+	}
 	if x.narrates {
 		x.Recorder.Narrative = narrative.NewLog(x.record, x.Options.Pages, IsClient)
 	}

@@ -23,7 +23,7 @@ func TestEqualMessages(t *testing.T) {
 	require.NoError(t, err)
 
 	var text bytes.Buffer
-	_, err = convert.ShiViz(&text, sc, p, b.History, 1, math.MaxUint64)
+	_, err = convert.ShiViz(&text, sc, p, 1, math.MaxUint64)
 	require.NoError(t, err)
 
 	// The heartbeat that db sends at 104.6 ms arrives with the clock of that send, not of an earlier one.

@@ -102,10 +102,10 @@ func TestPerfetto(t *testing.T) {
 // ShiViz wants a regular expression, a delimiter, and clocks that count each
 // process's own events from 1; and no clock may know of what is still to come.
 func TestShiViz(t *testing.T) {
-	sc, p, b := recordBroken(t)
+	sc, p, _ := recordBroken(t)
 	for _, window := range [][2]uint64{{1, math.MaxUint64}, {600, 900}} {
 		var text bytes.Buffer
-		n, err := convert.ShiViz(&text, sc, p, b.History, window[0], window[1])
+		n, err := convert.ShiViz(&text, sc, p, window[0], window[1])
 		require.NoError(t, err)
 		parser, rest, _ := strings.Cut(text.String(), "\n")
 		require.True(t, strings.HasPrefix(rest, "\n"), "the delimiter is empty")

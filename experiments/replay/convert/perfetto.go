@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/replay/moment"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/faults"
 	"tornpage/sim/trace"
 )
@@ -39,34 +38,32 @@ type slice struct {
 // perfetto collects a run's events. A simulated process has the number of its
 // address plus one; the world is 0.
 type perfetto struct {
-	w        *bufio.Writer
-	err      error
-	some     bool
-	names    []string
-	machines []string
-	faults   []string
-	open     []slice           // what has begun, in its order
-	sent     map[uint64]micros // by Send event
-	count    int
+	w      *bufio.Writer
+	err    error
+	some   bool
+	record *narrative.Record
+	faults []string
+	open   []slice // what has begun, in its order
+	count  int
 }
 
 // Perfetto runs a plan and writes its trace events from one event to another,
 // both included, as one JSON object.
 func Perfetto(w io.Writer, sc experiments.Scenario, p faults.Plan, history *checkers.History, from, to uint64) error {
-	x := &perfetto{w: bufio.NewWriter(w), sent: map[uint64]micros{}}
-	x.w.WriteString(`{"displayTimeUnit":"ns","traceEvents":[`)
-	last := micros(0)
-	err := moment.Each(sc, p, history, func(m *moment.Moment) {
-		if x.names == nil {
-			x.begin(m)
-		}
-		if m.Event.N <= to {
-			last = micros(m.Event.At)
-			x.see(m, m.Event.N >= from)
-		}
-	})
+	record, err := transcribe(sc, p)
 	if err != nil {
 		return err
+	}
+
+	x := &perfetto{w: bufio.NewWriter(w), record: record}
+	x.w.WriteString(`{"displayTimeUnit":"ns","traceEvents":[`)
+	x.begin()
+	last := micros(0)
+	for _, e := range record.Transcript.Events {
+		if e.N <= to {
+			last = micros(e.At)
+			x.see(e, e.N >= from)
+		}
 	}
 	for i := range history.Ops {
 		x.operation(&history.Ops[i], from, to, last)
@@ -95,13 +92,15 @@ func (x *perfetto) put(s slice) {
 	x.w.Write(b)
 }
 
-func (x *perfetto) begin(m *moment.Moment) {
-	x.names, x.machines = m.World.Processes(), m.World.Machines()
+func (x *perfetto) begin() {
 	x.put(slice{Name: "process_name", Phase: "M", Args: map[string]string{"name": "the world"}})
-	for i, name := range x.names {
-		x.put(slice{Name: "process_name", Phase: "M", PID: i + 1, Args: map[string]string{"name": name + " on " + m.World.MachineOf(name)}})
+	for i, name := range x.record.Processes {
+		x.put(slice{Name: "process_name", Phase: "M", PID: i + 1, Args: map[string]string{"name": name + " on " + x.record.Transcript.MachineOf[name]}})
 	}
 }
+
+// pid returns the number of a process, or 0 for the world.
+func (x *perfetto) pid(process string) int { return slices.Index(x.record.Processes, process) + 1 }
 
 // start begins what lasts.
 func (x *perfetto) start(s slice) {
@@ -124,50 +123,47 @@ func (x *perfetto) end(cat, id string, at micros) {
 
 // see takes in an event of the run. What was there before the first event that is
 // asked for begins with that.
-func (x *perfetto) see(m *moment.Moment, shown bool) {
-	e := &m.Event
-	at, who := micros(e.At), int(e.Who)
+func (x *perfetto) see(e narrative.Event, shown bool) {
+	at, who := micros(e.At), x.pid(e.Process)
 	switch e.Kind {
 	case trace.Boot:
-		x.start(slice{Name: fmt.Sprintf("boot %d", e.A), Cat: "boot", ID: fmt.Sprint(who), TS: at, PID: who})
+		x.start(slice{Name: fmt.Sprintf("boot %d", e.Number), Cat: "boot", ID: fmt.Sprint(who), TS: at, PID: who})
 	case trace.Kill, trace.Exit, trace.Panic:
 		x.end("boot", fmt.Sprint(who), at)
 	case trace.PowerOff:
-		for i, name := range x.names {
-			if m.World.MachineOf(name) == x.machines[e.A] {
+		for i, name := range x.record.Processes {
+			if x.record.Transcript.MachineOf[name] == e.Peer {
 				x.end("boot", fmt.Sprint(i+1), at)
 			}
 		}
-	case trace.Send:
-		x.sent[e.N] = at
 	case trace.Deliver:
 		if shown {
-			s := slice{TS: x.sent[m.World.SendEvent()]}
+			s := slice{TS: micros(x.record.Transcript.Events[e.Sent-1].At)}
 			x.count++
-			s.Name, s.Cat, s.ID, s.PID = "to "+x.names[who-1], "message", fmt.Sprint("m", x.count), int(e.A)+1
-			s.Args = map[string]string{"event": fmt.Sprint(e.N), "bytes": fmt.Sprint(e.B)}
+			s.Name, s.Cat, s.ID, s.PID = "to "+e.Process, "message", fmt.Sprint("m", x.count), x.pid(e.Peer)
+			s.Args = map[string]string{"event": fmt.Sprint(e.N), "bytes": fmt.Sprint(e.Number)}
 			x.start(s)
 			x.end(s.Cat, s.ID, at)
 		}
 	}
 	if shown {
-		x.instant(m)
+		x.instant(e)
 	}
-	x.acting(m.Faults(), at)
+	if e.IsFault {
+		x.acting(x.record.FaultsAt(e.N), at)
+	}
 }
 
 // instant shows what takes no time.
-func (x *perfetto) instant(m *moment.Moment) {
-	e := &m.Event
-	s := slice{Phase: "i", Scope: "p", TS: micros(e.At), PID: int(e.Who), Args: map[string]string{"event": fmt.Sprint(e.N)}}
+func (x *perfetto) instant(e narrative.Event) {
+	s := slice{Phase: "i", Scope: "p", TS: micros(e.At), PID: x.pid(e.Process), Args: map[string]string{"event": fmt.Sprint(e.N)}}
 	switch e.Kind {
 	case trace.Kill, trace.Exit, trace.Panic, trace.Write, trace.Sync, trace.Break:
 		s.Name = e.Kind.String()
 	case trace.PowerOff:
-		s.Name, s.Scope = x.machines[e.A]+" loses power", "g"
+		s.Name, s.Scope = e.Peer+" loses power", "g"
 	case trace.Mark:
-		_, name, _ := strings.Cut(m.Line, " mark ")
-		s.Name, _, _ = strings.Cut(name, " ")
+		s.Name = e.Name
 	default:
 		return
 	}
@@ -212,9 +208,9 @@ func (x *perfetto) operation(o *checkers.Op, from, to uint64, last micros) {
 // client is the process of a worker: c1, c2, ..., or the one that reads
 // everything at the end.
 func (x *perfetto) client(worker int) int {
-	i := slices.Index(x.names, fmt.Sprintf("c%d", worker))
+	i := slices.Index(x.record.Processes, fmt.Sprintf("c%d", worker))
 	if i < 0 {
-		i = slices.Index(x.names, "audit")
+		i = slices.Index(x.record.Processes, "audit")
 	}
 	return i + 1
 }

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"strings"
-	"time"
+	"slices"
 
-	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/replay/moment"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/sim/trace"
 )
@@ -35,11 +34,16 @@ func (c clock) merge(o clock) {
 // ShiViz runs a plan and writes the events of processes from one event to
 // another, both included: messages, boots and ends, marks and syncs. It gives the
 // number of these.
-func ShiViz(w io.Writer, sc experiments.Scenario, p faults.Plan, history *checkers.History, from, to uint64) (lines int, err error) {
+func ShiViz(w io.Writer, sc experiments.Scenario, p faults.Plan, from, to uint64) (lines int, err error) {
+	record, err := transcribe(sc, p)
+	if err != nil {
+		return 0, err
+	}
+
 	out := bufio.NewWriter(w)
 	fmt.Fprintf(out, "%s\n\n", shivizParser)
 	clocks, sent := map[string]clock{}, map[uint64]clock{}
-	tell := func(m *moment.Moment, who, text string, known clock) clock {
+	tell := func(e narrative.Event, who, text string, known clock) clock {
 		c := clocks[who]
 		if c == nil {
 			c = clock{}
@@ -48,44 +52,41 @@ func ShiViz(w io.Writer, sc experiments.Scenario, p faults.Plan, history *checke
 		c.merge(known)
 		c[who]++
 		b, _ := json.Marshal(c) // a map of numbers, in the order of names
-		fmt.Fprintf(out, "%d %v %s\n%s %s\n", m.Event.N, time.Duration(m.Event.At), text, who, b)
+		fmt.Fprintf(out, "%d %v %s\n%s %s\n", e.N, e.At, text, who, b)
 		lines++
 		return c
 	}
-	err = moment.Each(sc, p, history, func(m *moment.Moment) {
-		e := &m.Event
-		if e.N < from || e.N > to {
-			return
-		}
-		names := m.World.Processes()
-		if e.Kind == trace.PowerOff {
-			for _, name := range names {
-				if machine := m.World.Machines()[e.A]; m.World.MachineOf(name) == machine && m.World.Up(name) {
-					tell(m, name, machine+" loses power", nil)
+
+	for _, e := range record.Transcript.Events {
+		switch who := e.Process; {
+		case e.N < from || e.N > to:
+		case e.Kind == trace.PowerOff:
+			for _, name := range record.Processes {
+				if slices.ContainsFunc(record.Boots, func(b narrative.Boot) bool { return b.Process == name && uint64(b.End.Event) == e.N }) {
+					tell(e, name, e.Peer+" loses power", nil)
 				}
 			}
-			return
+		case who == "":
+		case e.Kind == trace.Send:
+			sent[e.N] = maps.Clone(tell(e, who, fmt.Sprintf("sends %d bytes to %s", e.Number, e.Peer), nil))
+		case e.Kind == trace.Deliver:
+			tell(e, who, fmt.Sprintf("gets %d bytes from %s", e.Number, e.Peer), sent[e.Sent])
+		case e.Kind == trace.Mark:
+			tell(e, who, fmt.Sprintf("mark %s %d", e.Name, e.Number), nil)
+		case lives[e.Kind] != "":
+			tell(e, who, fmt.Sprintf("%s (boot %d)", lives[e.Kind], e.Number), nil)
+		case e.Kind == trace.Sync || e.Kind == trace.Break:
+			tell(e, who, e.Kind.String(), nil)
 		}
-		if e.Who == 0 {
-			return
-		}
-		who := names[e.Who-1]
-		switch e.Kind {
-		case trace.Send:
-			sent[e.N] = maps.Clone(tell(m, who, fmt.Sprintf("sends %d bytes to %s", e.B, names[e.A]), nil))
-		case trace.Deliver:
-			tell(m, who, fmt.Sprintf("gets %d bytes from %s", e.B, names[e.A]), sent[m.World.SendEvent()])
-		case trace.Mark:
-			_, text, _ := strings.Cut(m.Line, " mark ")
-			tell(m, who, "mark "+text, nil)
-		case trace.Boot, trace.Kill, trace.Exit, trace.Panic:
-			tell(m, who, fmt.Sprintf("%s (boot %d)", lives[e.Kind], e.A), nil)
-		case trace.Sync, trace.Break:
-			tell(m, who, e.Kind.String(), nil)
-		}
-	})
-	if err != nil {
-		return lines, err
 	}
 	return lines, out.Flush()
+}
+
+// transcribe runs a plan, and returns its record with all events.
+func transcribe(sc experiments.Scenario, p faults.Plan) (*narrative.Record, error) {
+	m, err := sc.Trace(p, run.Options{Transcript: &narrative.Transcript{}, SkipStatements: true})
+	if err != nil {
+		return nil, err
+	}
+	return m.Record(), nil
 }

@@ -59,14 +59,3 @@ func (l *FaultLog) record(a faults.Action, active bool, now time.Duration) {
 		l.spans = append(l.spans, FaultSpan{a, now, now})
 	}
 }
-
-// Faults are the lasting faults that act now, as a plan writes them. What is down
-// or off is among Processes.
-func (m *Moment) Faults() []string {
-	var active []string
-	for _, i := range m.faults.active {
-		active = append(active, m.faults.spans[i].Action.String())
-	}
-	slices.Sort(active)
-	return active
-}

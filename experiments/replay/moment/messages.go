@@ -2,16 +2,19 @@ package moment
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
+	"tornpage/checkers"
 	"tornpage/engine/db"
 	"tornpage/engine/feedback"
-	"tornpage/engine/host"
 	"tornpage/engine/lake"
 	"tornpage/engine/ndb"
 	"tornpage/engine/page"
 	"tornpage/engine/remote"
 	"tornpage/engine/standby"
+	"tornpage/experiments/harness/narrative"
 )
 
 // The default ports of the protocols whose messages begin with no magic number.
@@ -32,11 +35,24 @@ func kindName(names []string, i int) string {
 	return names[i]
 }
 
-// message is the payload of a Send event. It is valid only during that event.
-type message struct {
-	port    host.Port
-	isReply bool
-	bytes   []byte
+// describer says what the messages of the built-in designs mean.
+type describer struct {
+	lakeCalls map[lakeCall]string
+	report    func(checkers.Observation) // takes the WAL positions that senders report
+}
+
+// MessageDescriber returns a narrative.Transcript's Describe for one run of a built-in design.
+func MessageDescriber() func(narrative.Message) string {
+	return (&describer{lakeCalls: map[lakeCall]string{}, report: func(checkers.Observation) {}}).describe
+}
+
+func (d *describer) describe(m narrative.Message) string {
+	text, positions := d.decode(m)
+	for _, name := range slices.Sorted(maps.Keys(positions)) {
+		text += fmt.Sprintf(", %s %v", name, positions[name])
+		d.report(checkers.Observation{Event: int64(m.Event), Host: m.From, Name: name, LSN: positions[name]})
+	}
+	return text
 }
 
 // lakeCall identifies a request of the lake design, whose reply does not repeat its type.
@@ -45,9 +61,9 @@ type lakeCall struct {
 	id             uint64
 }
 
-// describeMessage returns a message's type and LSNs, and the WAL positions that its sender reports.
-func (d *describer) describeMessage(from, to string) (string, map[string]page.LSN) {
-	m, b := d.sending, d.sending.bytes
+// decode returns a message's type and LSNs, and the WAL positions that its sender reports.
+func (d *describer) decode(m narrative.Message) (string, map[string]page.LSN) {
+	from, to, b := m.From, m.To, m.Bytes
 	for _, describe := range []func([]byte) (string, map[string]page.LSN){describeQuorum, standby.DescribeMessage, remote.DescribeMessage} {
 		if text, positions := describe(b); text != "" {
 			return text, positions
@@ -63,30 +79,28 @@ func (d *describer) describeMessage(from, to string) (string, map[string]page.LS
 	}
 
 	switch frame := lake.SplitFrame(b); {
-	case len(b) == 0 || m.port == ndbPort && len(b) == 8:
+	case len(b) == 0 || m.Port == ndbPort && len(b) == 8:
 		return "keep-alive or greeting", nil
-	case m.port == lakePort && !m.isReply:
+	case m.Port == lakePort && !m.IsReply:
 		text, positions := lake.DescribeRequest(frame)
 		d.lakeCalls[lakeCall{from, to, frame.ID}] = text
 		return text, positions
-	case m.port == lakePort:
+	case m.Port == lakePort:
 		request := d.lakeCalls[lakeCall{to, from, frame.ID}]
 		if lsn, ok := lake.FlushedLSN(frame); ok && strings.HasPrefix(request, "append") {
 			return "ack", map[string]page.LSN{"flushed": lsn}
 		}
 		return "reply to " + request, nil
-	case m.port == ndbPort:
+	case m.Port == ndbPort:
 		return strings.Join(ndb.MessageKinds(b), ", "), nil
-	case m.port == objectsPort && !m.isReply:
+	case m.Port == objectsPort && !m.IsReply:
 		return kindName(strings.Fields("put get list delete put-if-absent put-if-match"), int(b[0])-1) + " object", nil
-	case m.port == objectsPort:
+	case m.Port == objectsPort:
 		return "reply of the object store", nil
-	case m.port == leasePort:
+	case m.Port == leasePort:
 		return kindName(strings.Fields("acquire grant revoke release"), int(b[0])) + " lease", nil
 	case len(b) > 3 && framedKinds[string(b[:2])] != nil:
 		return kindName(framedKinds[string(b[:2])], int(b[3])-1), nil
-	case m.isReply:
-		return fmt.Sprintf("reply of %d bytes from port %d", len(b), m.port), nil
 	}
-	return fmt.Sprintf("request of %d bytes to port %d", len(b), m.port), nil
+	return m.String(), nil
 }

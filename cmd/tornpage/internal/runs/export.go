@@ -134,7 +134,7 @@ func (x *exported) shiviz(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	n, err := convert.ShiViz(w, sc, x.g.plan, x.b.History, x.f.from, x.f.up)
+	n, err := convert.ShiViz(w, sc, x.g.plan, x.f.from, x.f.up)
 	if n > enoughForShiViz {
 		at := ShownAt(x.b.Worst(), x.b.History, x.b.Course.Events)
 		x.a.Warn("%s will make ShiViz slow; try --from %d --up-to %d", format.Plural(n, "event"), at-min(at-1, 5000), at)

@@ -18,7 +18,7 @@ type MomentJSON struct {
 	Event     uint64              `json:"event"`
 	Events    uint64              `json:"events"`
 	AtNS      int64               `json:"at_ns"`
-	Trace     string              `json:"trace"`
+	Through   uint64              `json:"through_event"`              // the last event of the same crash
 	Text      string              `json:"text"`                       // the event as a sentence
 	Servers   map[string][]string `json:"server_positions,omitempty"` // the WAL positions that each last reached or reported
 	Processes []moment.Process    `json:"processes"`
@@ -26,8 +26,10 @@ type MomentJSON struct {
 	Log       []moment.Position   `json:"log"`
 	UnderWay  []string            `json:"under_way"`
 	Ended     []string            `json:"ended_last"`
+	Torn      []moment.TornPage   `json:"torn_pages,omitempty"`
+	InFlight  []string            `json:"in_flight,omitempty"` // the oldest message first
 	Page      *pageJSON           `json:"page,omitempty"`
-	Records   []moment.Record     `json:"records,omitempty"`
+	Records   []moment.WALRecord  `json:"records,omitempty"`
 	LogEnd    string              `json:"log_on_disk,omitempty"`
 	Files     []moment.File       `json:"files,omitempty"`
 }
@@ -47,33 +49,49 @@ type pageJSON struct {
 const recordsShown = 8
 
 // look gathers what is to be shown of a moment.
-func (v *view) look(now *moment.Moment, q query) *MomentJSON {
+func (v *view) look(now *moment.Moment, q query) (*MomentJSON, error) {
 	j := &MomentJSON{
-		Event: now.Event.N, Events: v.m.Events, AtNS: now.Event.At, Trace: now.Line,
-		Processes: now.Processes(), Faults: now.Faults(), Log: now.Positions(),
+		Event: now.Event.N, Through: now.Through, Events: v.Run.Events, AtNS: int64(now.Event.At), Text: now.Event.Text, Servers: map[string][]string{},
+		Processes: now.Processes(), Faults: v.Run.Record().FaultsAt(now.Through), Log: now.Positions(), Torn: now.TornPages(),
 	}
-	j.Text, j.Servers = v.Events[now.Event.N-1].Text, map[string][]string{}
-	for server, positions := range v.PositionsAt(now.Event.N) {
-		for _, name := range slices.Sorted(maps.Keys(positions)) {
-			j.Servers[server] = append(j.Servers[server], name+" "+positions[name].String())
+	for _, p := range j.Processes {
+		positions := now.ServerPositions(p.Name)
+		for _, name := range sortedKeys(positions) {
+			j.Servers[p.Name] = append(j.Servers[p.Name], name+" "+positions[name].String())
 		}
+	}
+	for _, e := range now.InFlight() {
+		text := e.String()
+		if e.Arrival != 0 {
+			text += fmt.Sprintf("; arrives in event %d, at %v", e.Arrival, v.Events[e.Arrival-1].At)
+		}
+		j.InFlight = append(j.InFlight, text)
 	}
 
 	under, ended := now.Operations(3)
 	j.UnderWay, j.Ended = opLines(under), opLines(ended)
-	if q.page != nil {
-		j.Page = pageOf(now, *q.page)
+	if q == (query{}) {
+		return j, nil
 	}
-	if q.records != nil {
-		j.Records = now.Records(*q.records, recordsShown)
-		if found, end := now.LogOnDisk(); end != "" {
-			j.LogEnd = fmt.Sprintf("%s since the redo point; %s", format.Plural(len(found), "record"), end)
+
+	err := now.Disks(func(disks moment.Disks) {
+		if q.page != nil {
+			j.Page = pageOf(now, disks, *q.page)
 		}
+		if q.records != nil {
+			j.Records = now.Records(*q.records, recordsShown)
+			if found, end := disks.Log(); end != "" {
+				j.LogEnd = fmt.Sprintf("%s since the redo point; %s", format.Plural(len(found), "record"), end)
+			}
+		}
+		if q.files {
+			j.Files = disks.Files()
+		}
+	})
+	if err != nil {
+		return nil, app.Unknown(err, "try: tornpage determinism "+v.sc.Name)
 	}
-	if q.files {
-		j.Files = now.Files()
-	}
-	return j
+	return j, nil
 }
 
 // opLines are operations as the history of a bundle has them.
@@ -82,33 +100,42 @@ func opLines(ops []checkers.Op) []string {
 	return strings.Split(strings.TrimSpace(h.String()), "\n")[1:]
 }
 
-func pageOf(now *moment.Moment, id page.ID) *pageJSON {
+func pageOf(now *moment.Moment, disks moment.Disks, id page.ID) *pageJSON {
 	j := &pageJSON{Page: id.String()}
-	mine, event := now.Written(id)
-	if mine != nil {
-		sealed := *mine
-		page.Seal(id, &sealed, mine.Checksum() != 0) // as it would be written
-		j.ChangedAt, j.Memory = event, PageLines(id, &sealed)
-	}
-	disk, place := now.OnDisk(id)
+	disk, place := disks.Page(id)
 	if disk != nil {
-		j.Place, j.Disk = place, append(PageLines(id, disk), "in "+place)
+		isTorn := slices.ContainsFunc(now.TornPages(), func(t moment.TornPage) bool { return t.ID == id && t.File == place })
+		j.Place, j.Disk = place, append(PageLines(id, disk, isTorn), "in "+place)
 	}
-	if mine != nil && disk != nil {
+
+	mine, event := now.Written(id)
+	if mine == nil {
+		return j
+	}
+	page.Seal(id, mine, disk != nil && disk.Checksum() != 0) // as it would be written
+	j.ChangedAt, j.Memory = event, PageLines(id, mine, false)
+
+	if disk != nil {
 		j.Sectors, j.SectorsByFile = moment.Sectors(id, mine, disk), map[string]string{}
-		now.EachOnDisk(id, func(p *page.Page, file string) { j.SectorsByFile[file] = moment.Sectors(id, mine, p) })
+		disks.EachPage(id, func(p *page.Page, file string) { j.SectorsByFile[file] = moment.Sectors(id, mine, p) })
 	}
 	return j
 }
 
 // show prints a moment.
 func (v *view) show(now *moment.Moment, q query) error {
-	j := v.look(now, q)
-	if v.a.JSON {
+	j, err := v.look(now, q)
+	if err != nil {
+		return err
+	} else if v.a.JSON {
 		return v.a.PrintJSON(j)
 	}
 	out := v.a.Out
 	fmt.Fprintf(out, "after event %s of %s, at %v\n  %s\n", format.Count(j.Event), format.Count(j.Events), time.Duration(j.AtNS), j.Text)
+	if j.Through > j.Event {
+		fmt.Fprintf(out, "  the state includes the faults up to event %s, which happen at the same instant\n", format.Count(j.Through))
+	}
+
 	table := app.NewTable()
 	for _, p := range j.Processes {
 		state := p.State
@@ -137,6 +164,20 @@ func (v *view) show(now *moment.Moment, q query) error {
 	for _, o := range j.UnderWay {
 		fmt.Fprintf(out, "  running   %s\n", o)
 	}
+
+	const few = 4
+	if n := len(j.InFlight); n > 0 {
+		fmt.Fprintf(out, "%s in flight, the oldest first:\n  %s\n", format.Plural(n, "message"), strings.Join(j.InFlight[:min(n, few)], "\n  "))
+	}
+	for _, t := range j.Torn {
+		fmt.Fprintf(out, "page %s in %s is torn since event %d; its sectors (n: new, o: old, =: unchanged): %s\n", t.Page, t.File, t.Event, t.Sectors)
+	}
+	v.showAnswer(now, q, j)
+	return nil
+}
+
+// showAnswer prints the parts of a moment that a query has asked for.
+func (v *view) showAnswer(now *moment.Moment, q query, j *MomentJSON) {
 	v.showPage(j.Page)
 	if q.records != nil {
 		v.showRecords(now, j)
@@ -144,7 +185,6 @@ func (v *view) show(now *moment.Moment, q query) error {
 	if q.files {
 		v.showFiles(j.Files)
 	}
-	return nil
 }
 
 func (v *view) showPage(j *pageJSON) {

@@ -9,11 +9,19 @@ import (
 )
 
 // PageLines decode a page: its header, then each item.
-func PageLines(id page.ID, p *page.Page) (lines []string) {
+func PageLines(id page.ID, p *page.Page, isTorn bool) (lines []string) {
 	state := "valid"
 	if err := page.Verify(id, p, p.Checksum() != 0); err != nil {
 		state = "INVALID: " + err.Error()
+	} else if !id.Rel.HasParts() && *p != (page.Page{}) && !readable(id, p) {
+		state = "INVALID"
 	}
+	if isTorn && state == "valid" {
+		state = "the page is torn, although it passes verification"
+	} else if isTorn {
+		state = "the page is torn; " + state
+	}
+
 	if id.Rel.HasParts() {
 		return append([]string{state}, parts(id, p)...)
 	}

@@ -49,7 +49,7 @@ fails, replay saves its plan.
 For a bundle, replay also reports the first event that differs from the recording.
 
 With --until N, the run stops after event N and shows the processes, active
-faults and WAL positions.`,
+faults, WAL positions, torn pages and messages in flight.`,
 		Example: `  tornpage replay local-register-7.bundle
   tornpage replay mine.plan --html report.html
   tornpage replay local-register-7.bundle --until 812 --page 16384/3 --log-records 0/86E0

@@ -2,60 +2,70 @@ package runs
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
+	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/engine/page"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/replay/moment"
 	"tornpage/internal/format"
+	"tornpage/sim/trace"
 )
 
 // shellHelp is what the prompt understands.
 const shellHelp = `n [COUNT] [WORDS]     step forward COUNT events (default 1) that match the words
 p [COUNT] [WORDS]     step back
 list [COUNT] [WORDS]  print the next 20 or COUNT such events, and stay here
-goto EVENT            go to an event; the number alone works too
+goto EVENT|TIME       go to an event, or to a time such as 302ms; a number alone works too
 messages              messages in flight
-state                 processes with their WAL positions, and active faults
+state                 processes with their WAL positions, active faults and torn pages
 page REL/BLOCK        decode a page, in memory and on disk
 wal [LSN]             WAL records around LSN (default: end of WAL)
 ops                   running and recently finished operations
 files                 files and their unsynced sectors
+plan                  the plan's steps, with their numbers
+inject STEP           add a step after this event, as in: inject for 50ms kill db
+drop STEP             remove the step with this number or text
+save FILE             write the changed plan
 quit
 
 A word is a process, "fault", "mark", or any part of an event's text.
 Only the word "all" includes the scheduler's events.
 Examples: n fault, p mark db, n lost, list s6 receives`
 
-// shell looks around in a run by commands, one a line. To go back it runs the
-// plan again from its start.
-func (v *view) shell(in io.Reader, at uint64, q query) error {
-	lines := bufio.NewScanner(in)
+// shell reads commands, one on each line, starting at an event.
+func (v *view) shell(ctx context.Context, in io.Reader, here uint64) error {
 	fmt.Fprintln(v.a.Err, "type help for a list of commands")
-	first := true
-	for at > 0 {
-		var shown error
-		err := v.walk(at, func(now *moment.Moment) uint64 {
-			if first {
-				shown = v.show(now, q)
-			} else {
-				fmt.Fprintln(v.a.Out, v.Events[now.Event.N-1])
-			}
-			first = false
-			at = v.prompt(now, lines)
-			return at
-		})
-		if shown != nil {
-			return shown
+	lines := bufio.NewScanner(in)
+	for {
+		fmt.Fprintf(v.a.Err, "event %d> ", here)
+		if !lines.Scan() {
+			fmt.Fprintln(v.a.Err)
+			break
 		}
-		if err != nil {
-			return err
+		word, rest, _ := strings.Cut(strings.Join(strings.Fields(lines.Text()), " "), " ")
+		if word = cmp.Or(strings.ToLower(word), "n"); word == "quit" || word == "q" || word == "exit" {
+			break
+		}
+
+		switch next, err := v.command(ctx, v.At(here), word, rest); {
+		case err != nil:
+			fmt.Fprintf(v.a.Err, "%v; type help for a list of commands\n", err)
+		case next < 1 || next > v.Run.Events:
+			fmt.Fprintf(v.a.Err, "the run has events 1 to %d\n", v.Run.Events)
+		case next != here:
+			here = next
+			fmt.Fprintln(v.a.Out, v.Events[here-1])
 		}
 	}
+
 	if err := lines.Err(); err != nil {
 		return fmt.Errorf("cannot read a command: %w", err)
 	}
@@ -63,81 +73,79 @@ func (v *view) shell(in io.Reader, at uint64, q query) error {
 	return nil
 }
 
-// prompt answers commands until one goes to another event; 0: there are no more.
-func (v *view) prompt(now *moment.Moment, lines *bufio.Scanner) uint64 {
-	for {
-		fmt.Fprintf(v.a.Err, "event %d> ", now.Event.N)
-		if !lines.Scan() {
-			fmt.Fprintln(v.a.Err)
-			return 0
-		}
-		words := strings.Fields(strings.ToLower(lines.Text()))
-		if len(words) == 0 {
-			words = []string{"n"}
-		}
-		next, err := v.command(now, words[0], strings.Join(words[1:], " "))
-		switch {
-		case err == io.EOF:
-			return 0
-		case err != nil:
-			fmt.Fprintf(v.a.Err, "%v; type help for a list of commands\n", err)
-		case next == now.Event.N:
-		case next < 1 || next > v.m.Events:
-			fmt.Fprintf(v.a.Err, "the run has events 1 to %d\n", v.m.Events)
-		default:
-			return next
-		}
-	}
-}
-
-// command carries out one command and gives the event to go to: the present one
-// to stay. io.EOF: it is over.
-func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err error) {
+// command carries out one command and returns the event to go to, which is the present one to stay.
+func (v *view) command(ctx context.Context, now *moment.Moment, word, rest string) (next uint64, err error) {
 	here := now.Event.N
 	if _, err := strconv.ParseUint(app.Ungrouped(word), 10, 64); err == nil && rest == "" {
 		word, rest = "goto", word
 	}
 	switch word {
 	case "n", "next", "p", "back", "prev", "list":
-		return v.step(here, word, strings.Fields(rest))
+		return v.step(here, word, strings.Fields(strings.ToLower(rest)))
 	case "goto":
-		if next, err = strconv.ParseUint(app.Ungrouped(rest), 10, 63); err != nil {
-			return here, fmt.Errorf("goto %q: expected a number", rest)
-		}
-		return next, nil
+		return v.findEvent(rest)
 	case "messages":
-		inFlight := v.InFlightAt(here)
-		for _, e := range inFlight {
-			if e.Arrival == 0 {
-				fmt.Fprintln(v.a.Out, e)
-			} else {
-				fmt.Fprintf(v.a.Out, "%v; arrives in event %d\n", e, e.Arrival)
-			}
+		j, _ := v.look(now, query{}) // an empty query takes no run
+		for _, text := range j.InFlight {
+			fmt.Fprintln(v.a.Out, text)
 		}
-		fmt.Fprintln(v.a.Out, format.Plural(len(inFlight), "message"), "in flight")
+		fmt.Fprintln(v.a.Out, format.Plural(len(j.InFlight), "message"), "in flight")
 	case "state":
 		return here, v.show(now, query{})
 	case "page":
 		id, err := parsePage(rest)
-		if err == nil {
-			v.showPage(pageOf(now, id))
+		if err != nil {
+			return here, err
 		}
-		return here, err
+		return here, v.answer(now, query{page: &id})
 	case "wal":
-		return here, v.wal(now, rest)
+		lsn, err := parseLSN(cmp.Or(rest, now.PositionOf("append").String()))
+		if err != nil {
+			return here, err
+		}
+		return here, v.answer(now, query{records: &lsn})
 	case "ops":
 		under, ended := now.Operations(10)
 		fmt.Fprintf(v.a.Out, "recently finished\n  %s\nrunning\n  %s\n", strings.Join(opLines(ended), "\n  "), strings.Join(opLines(under), "\n  "))
 	case "files":
-		v.showFiles(now.Files())
+		return here, v.answer(now, query{files: true})
+	case "plan":
+		for i, step := range v.Run.Plan.Steps {
+			fmt.Fprintf(v.a.Out, "%d  %s\n", i+1, stepLine(step))
+		}
+		fmt.Fprintln(v.a.Out, format.Plural(len(v.Run.Plan.Steps), "step"))
+	case "inject":
+		return v.inject(ctx, here, rest)
+	case "drop":
+		return v.drop(ctx, here, rest)
+	case "save":
+		return here, v.save(rest)
 	case "help", "?":
 		fmt.Fprintln(v.a.Err, shellHelp)
-	case "quit", "q", "exit":
-		return 0, io.EOF
 	default:
 		return here, fmt.Errorf("unknown command %q", word)
 	}
 	return here, nil
+}
+
+// findEvent reads the number of an event, or a time. It returns the last event up to that time.
+func (v *view) findEvent(text string) (uint64, error) {
+	if n, err := strconv.ParseUint(app.Ungrouped(text), 10, 63); err == nil {
+		return n, nil
+	}
+	at, err := time.ParseDuration(text)
+	if err != nil {
+		return 0, fmt.Errorf("goto %q: expected the number of an event, or a time", text)
+	}
+	return uint64(sort.Search(len(v.Events), func(i int) bool { return v.Events[i].At > at })), nil
+}
+
+func (v *view) answer(now *moment.Moment, q query) error {
+	j, err := v.look(now, q)
+	if err == nil {
+		v.showAnswer(now, q, j)
+	}
+	return err
 }
 
 // step returns where n and p lead, or prints the events of list.
@@ -163,7 +171,7 @@ func (v *view) step(here uint64, command string, words []string) (uint64, error)
 
 	switch {
 	case count > 0 && found == here:
-		fmt.Fprintf(v.a.Err, "no such event in that direction; the run has events 1 to %d\n", v.m.Events)
+		fmt.Fprintf(v.a.Err, "no such event in that direction; the run has events 1 to %d\n", v.Run.Events)
 	case command != "list":
 		return found, nil
 	}
@@ -171,34 +179,19 @@ func (v *view) step(here uint64, command string, words []string) (uint64, error)
 }
 
 // matches reports whether an event fits all the words of a search.
-func (v *view) matches(e moment.Event, words []string) bool {
+func (v *view) matches(e narrative.Event, words []string) bool {
 	differs := func(word string) bool {
 		switch {
 		case word == "all":
 			return false
-		case word == "fault" || word == "mark":
-			return e.Kind.String() != word
-		case slices.Contains(v.Processes, word):
+		case word == "fault":
+			return !e.IsFault
+		case word == "mark":
+			return e.Kind != trace.Mark
+		case slices.Contains(v.Run.Record().Processes, word):
 			return e.Process != word
 		}
 		return !strings.Contains(strings.ToLower(e.Text), word)
 	}
 	return (!e.IsScheduling() || slices.Contains(words, "all")) && !slices.ContainsFunc(words, differs)
-}
-
-func (v *view) wal(now *moment.Moment, rest string) error {
-	lsn := page.LSN(0)
-	for _, p := range now.Positions() {
-		if p.Name == "append" {
-			lsn = p.LSN
-		}
-	}
-	if rest != "" {
-		var err error
-		if lsn, err = parseLSN(rest); err != nil {
-			return err
-		}
-	}
-	v.showRecords(now, v.look(now, query{records: &lsn}))
-	return nil
 }

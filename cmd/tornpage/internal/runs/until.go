@@ -2,6 +2,7 @@ package runs
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"runtime"
@@ -36,7 +37,7 @@ func (u *untilFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&u.page, "page", "", "with --until: decode page `REL/BLOCK`, in memory and on disk")
 	c.Flags().StringVar(&u.records, "log-records", "", "with --until: list the WAL records around `LSN`")
 	c.Flags().BoolVar(&u.files, "files", false, "with --until: list files and their unsynced sectors")
-	c.Flags().BoolVar(&u.shell, "shell", false, "open a prompt to step through the events, search them and inspect the state")
+	c.Flags().BoolVar(&u.shell, "shell", false, "open a prompt to step through the events, inspect the state and try other faults")
 	c.Flags().Uint64Var(&u.stop, "break", 0, "under a debugger such as dlv: break in the code that produces event `N`")
 }
 
@@ -56,8 +57,7 @@ type view struct {
 	a  *app.App
 	g  *given
 	sc experiments.Scenario
-	m  *run.Traced // of the whole run
-	*moment.Transcript
+	*moment.Replay
 }
 
 // until runs up to an event and shows how things stand there.
@@ -66,11 +66,11 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 	if err != nil {
 		return err
 	}
-	m, err := sc.Trace(g.plan, run.Options{})
+	replay, err := moment.Record(context.Background(), sc, g.plan)
 	if err != nil {
 		return app.Usage(err, "try: tornpage list "+g.plan.Scenario)
 	}
-	if u.event > m.Events {
+	if m := replay.Run; u.event > m.Events {
 		return app.Usage(fmt.Errorf("--until %d: the run has events 1 to %d", u.event, m.Events), fmt.Sprintf("try: --until %d", ShownAt(m.Worst(), m.History, m.Events)))
 	}
 	q, err := u.query()
@@ -78,27 +78,14 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 		return err
 	}
 
-	transcript, err := moment.Transcribe(sc, m)
-	if err != nil {
+	v := &view{a, g, sc, replay}
+	if err := v.show(v.At(u.event), q); err != nil {
 		return err
-	}
-	v := &view{a, g, sc, m, transcript}
-	if u.shell {
-		return v.shell(c.InOrStdin(), u.event, q)
-	}
-	if err := v.walk(u.event, func(now *moment.Moment) uint64 { err = v.show(now, q); return 0 }); err != nil {
-		return err
+	} else if u.shell {
+		return v.shell(c.Context(), c.InOrStdin(), u.event)
 	}
 	v.hintDebugger(u.event)
 	a.Next("%s --until %d --shell", g.again(), u.event)
-	return err
-}
-
-// walk is moment.Walk; that it fails means that the run is not what it was.
-func (v *view) walk(event uint64, look func(*moment.Moment) uint64) error {
-	if err := moment.Walk(v.sc, v.g.plan, v.m.History, event, look); err != nil {
-		return app.Unknown(err, "try: tornpage determinism "+v.sc.Name)
-	}
 	return nil
 }
 

@@ -9,10 +9,10 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/oracle"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/replay/moment"
 	"tornpage/internal/outfile"
-	"tornpage/sim"
-	"tornpage/sim/trace"
 )
 
 // watchFlags say what of a run is shown while it goes.
@@ -29,7 +29,7 @@ type watchFlags struct {
 
 func (w *watchFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&w.log, "log", false, "print the processes' log lines to standard error")
-	c.Flags().StringVar(&w.trace, "trace", "", "write every event to `FILE`")
+	c.Flags().StringVar(&w.trace, "trace", "", "write every event to `FILE`, in the words of replay --shell")
 	c.Flags().BoolVar(&w.marks, "marks", false, "print how often each mark (a named point in the engine's code) was reached")
 	c.Flags().BoolVarP(&w.verbose, "verbose", "v", false, "print every statement, count and warning, and how much each check judged")
 	w.load.add(c)
@@ -59,8 +59,7 @@ func (w *watchFlags) options(a *app.App) (opt run.Options, finish func() error, 
 	if err != nil {
 		return opt, nil, app.Unknown(err, "choose another file with --trace")
 	}
-	var names run.EventNames
-	opt.Trace = func(world *sim.World, e *trace.Event) { f.WriteString(names.Line(world, e)) }
+	opt.Transcript = &narrative.Transcript{Describe: moment.MessageDescriber(), Emit: func(e narrative.Event) { f.WriteString(e.String() + "\n") }}
 	return opt, func() error {
 		if err := f.Commit(); err != nil {
 			return app.Unknown(err, "choose another file with --trace")

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/demo/playground/internal/tradeoff"
 	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -92,12 +93,12 @@ func Run(req Request) Response {
 		plan = sc.Plan(plan.Seed + 1)
 	}
 	if len(req.AddSteps) > 0 {
-		if plan, err = addSteps(plan, req.AddSteps); err != nil {
+		if plan, err = run.AddSteps(plan, req.AddSteps...); err != nil {
 			return Response{Error: err.Error()}
 		}
 	}
 	for _, setting := range req.Set {
-		if plan, err = sc.Set(withoutResult(plan), setting.Key, setting.Value); err != nil {
+		if plan, err = sc.Set(run.WithoutResult(plan), setting.Key, setting.Value); err != nil {
 			return Response{Error: err.Error()}
 		}
 	}
@@ -145,7 +146,7 @@ func followWrite(sc experiments.Scenario, p faults.Plan, follow Follow) (*record
 			}
 		}
 		end = follow.At.Truncate(time.Millisecond) + 300*time.Millisecond
-		followed, _ = addSteps(p, []string{fmt.Sprintf("at %dms for 60ms power-off db-m", end.Milliseconds())}) // the step is valid
+		followed, _ = run.AddSteps(p, []string{fmt.Sprintf("at %dms for 60ms power-off db-m", end.Milliseconds())}...) // the step is valid
 	}
 
 	r, err := recordPages(sc, followed)
@@ -165,7 +166,7 @@ func followWrite(sc experiments.Scenario, p faults.Plan, follow Follow) (*record
 	}
 
 	at := life.Scenes[i].At
-	if p, err = addSteps(p, []string{write.PowerCut(at)}); err != nil {
+	if p, err = run.AddSteps(p, write.PowerCut(at)); err != nil {
 		return nil, nil, err
 	}
 	if r, err = recording.RecordPages(sc, p); err != nil {
@@ -186,29 +187,6 @@ func switchesOf(sc experiments.Scenario, p faults.Plan) map[string]bool {
 		}
 	}
 	return switches
-}
-
-// addSteps appends steps, and postpones a quiet step that would cut them short.
-func addSteps(p faults.Plan, lines []string) (faults.Plan, error) {
-	added, err := faults.Parse("new fault", faults.Print(faults.Plan{Scenario: p.Scenario})+strings.Join(lines, "\n")+"\n")
-	if err != nil {
-		return p, err
-	}
-	end, ends := added.QuietAt()
-	position := len(p.Steps)
-	for i, step := range slices.Backward(p.Steps) {
-		if _, quiet := step.Action.(faults.Quiet); quiet && ends && step.Trigger.Kind == faults.AtTime {
-			p.Steps[i].Trigger.Time, position = max(step.Trigger.Time, end), i
-		}
-	}
-	p.Steps = slices.Insert(p.Steps, position, added.Steps...)
-	return withoutResult(p), nil
-}
-
-// withoutResult removes a recorded result, which does not apply to an edited plan.
-func withoutResult(p faults.Plan) faults.Plan {
-	p.Comment = slices.DeleteFunc(p.Comment, func(c string) bool { return strings.HasPrefix(c, "expect:") || strings.HasPrefix(c, "hash:") })
-	return p
 }
 
 func compareWithBundle(b *bundle.Bundle, r *recording.Recording) string {
