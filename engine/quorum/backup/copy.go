@@ -18,7 +18,7 @@ type Copy struct {
 	Prefix   string // of the volume, in both
 	// Every is how often each group is looked at. Default 1 s.
 	Every time.Duration
-	// Keep is the copy's own window, as a node's Backup.Keep. Default: for ever.
+	// Keep is the copy's own window, as a node's Backup.Keep, and no shorter than the original's. Default: for ever.
 	Keep time.Duration
 }
 
@@ -39,7 +39,7 @@ func Follow(m host.Machine, cfg Copy) {
 	}
 	c := &copier{m: m, cfg: cfg, from: New(m, cfg.From, cfg.Prefix), to: New(m, cfg.To, cfg.Prefix)}
 	for group := uint32(0); ; group++ {
-		for !c.begun(group) {
+		for begun, _ := c.begun(group); !begun; begun, _ = c.begun(group) {
 			m.Sleep(cfg.Every)
 		}
 		c.reached = append(c.reached, 0)
@@ -48,13 +48,13 @@ func Follow(m host.Machine, cfg Copy) {
 }
 
 // begun reports that there is something of a group.
-func (c *copier) begun(group uint32) bool {
+func (c *copier) begun(group uint32) (bool, error) {
 	logs, err := c.from.c.List(c.from.logs(group), "")
 	if err != nil || len(logs) > 0 {
-		return err == nil
+		return err == nil, err
 	}
 	list, err := c.from.Snapshots(group)
-	return err == nil && len(list) > 0
+	return err == nil && len(list) > 0, err
 }
 
 // follow copies a group's log. Another task copies the snapshots up to which the log
@@ -86,11 +86,26 @@ func (c *copier) behind(group uint32, ready *[]Snapshot) {
 	for ; ; c.m.Sleep(c.cfg.Every) {
 		err := c.snapshots(group, *ready)
 		if err == nil && c.cfg.Keep > 0 && c.m.Now() >= thinned+c.cfg.Keep/8 {
-			// The first region may be lost now. What the copy has then must be enough.
-			err, thinned = c.to.Thin(group, c.m.Wall().Add(-c.cfg.Keep), slices.Min(c.reached)), c.m.Now()
+			err, thinned = c.thin(group), c.m.Now()
 		}
 		c.note(group, err)
 	}
+}
+
+// thin deletes what has left the copy's window. The first region may be lost now, and what the copy has then must be enough.
+func (c *copier) thin(group uint32) error {
+	// The volume may have grown by a group of which nothing is staged yet. Only the writer knows
+	// that, and it lets the original's window begin no later than a point that every group has staged.
+	original, err := c.from.From(group)
+	if err != nil {
+		return err
+	}
+
+	// So all groups of that point have begun by now. The copy must be following each of them.
+	if isUnknown, err := c.begun(uint32(len(c.reached))); err != nil || isUnknown {
+		return err
+	}
+	return c.to.Thin(group, c.m.Wall().Add(-c.cfg.Keep), min(original, slices.Min(c.reached)))
 }
 
 func (c *copier) note(group uint32, err error) {

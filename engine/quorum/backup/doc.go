@@ -57,7 +57,8 @@
 //	B8  A copier lists snapshots before log, and puts a snapshot's log first: so the
 //	    copy has no gap that the original has not.
 //	B9  The copy of no group is thinned beyond what those of all groups have come to:
-//	    the original may be gone, and a restore needs a point that all have.
+//	    the original may be gone, and a restore needs a point that all have. A new
+//	    group may have staged nothing yet, so the copy also keeps the original's window.
 //
 // # Promises
 //
