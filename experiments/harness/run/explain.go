@@ -43,7 +43,7 @@ func (m *Traced) Checks() []checkers.Verdict {
 	slices.SortStableFunc(vs, func(a, b checkers.Verdict) int {
 		return cmp.Or(cmp.Compare(badness[a.Result], badness[b.Result]), cmp.Compare(rank(a), rank(b)))
 	})
-	return m.Evidence.Interpret(vs, m.Failure == nil)
+	return m.withTornPage(m.Evidence.Interpret(vs, m.Failure == nil))
 }
 
 // Worst is the first of Checks.

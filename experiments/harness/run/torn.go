@@ -1,9 +1,11 @@
 package run
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"tornpage/checkers"
 	"tornpage/engine/page"
 )
 
@@ -19,6 +21,26 @@ func (m *Traced) Group() Breach {
 		group.Cause = TornPageCause
 	}
 	return group
+}
+
+// withTornPage breaks the check "pages" if it could not compare a page only because a crash tore that page
+// and a server then refused it. The verdicts are those of Checks, and stay in order of badness.
+func (m *Traced) withTornPage(verdicts []checkers.Verdict) []checkers.Verdict {
+	i := slices.IndexFunc(verdicts, func(v checkers.Verdict) bool { return v.Check == "pages" && IsUnaudited(v) })
+	if i <= 0 || m.record == nil {
+		return verdicts
+	}
+	refusal := verdicts[0]
+	refused := refusal.Evidence.Page
+	if refusal.Result != checkers.Broken || refused == nil || !m.wasTorn(*refused) {
+		return verdicts
+	}
+
+	torn := checkers.Verdict{
+		Check: "pages", Result: checkers.Broken, What: fmt.Sprintf("%v was torn, and recovery did not repair it", *refused),
+		Evidence: checkers.Evidence{Page: refused, Event: refusal.Evidence.Event},
+	}
+	return slices.Insert(slices.Delete(verdicts, i, i+1), 1, torn)
 }
 
 // explainExitByTear corrects the verdict on a server that exited at a page which a user's policy left torn.
