@@ -10,7 +10,7 @@ import (
 )
 
 // Compose returns the scenario DESIGN/WORKLOAD. Neither needs to be built in:
-// the result can be run, hunted and studied, and given to kvtest.RunScenario.
+// the result can be run, hunted and studied, and given to simtest.RunScenario.
 func Compose(d scenario.Design, w scenario.Workload) (Scenario, error) {
 	return Catalog().Compose(d.Name+"/"+w.Name, d, w)
 }

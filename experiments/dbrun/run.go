@@ -185,6 +185,7 @@ func (x *Run) Build() (err error) {
 		Think: s.Think, Horizon: s.Horizon, Timeout: s.Timeout, Schedule: s.Schedule, Cores: s.Cores, Disk: s.Disk,
 	}
 	x.Seed, x.Hardware, x.QuietAt = x.Env.Plan.Seed, x.Env.Hardware, s.Horizon
+	x.Recorder.OnFirstOp = x.noteLoading
 
 	x.System = run.System{
 		Processes: x.processes, Crash: x.crash, Attach: x.attach, AddStats: x.addStats, Evidence: Evidence{},

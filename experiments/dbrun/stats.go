@@ -13,6 +13,7 @@ import (
 // Stats are the database's own figures of a run.
 type Stats struct {
 	Compute   compute.Stats // of the writer, over all its boots
+	Loading   compute.Stats `json:"-"` // the part of Compute before the clients' first operation
 	Local     local.Stats
 	Load      *Load              // with Options.Load
 	Rollbacks checkers.Rollbacks // what restarts lost within the design's promise
@@ -37,6 +38,14 @@ func (x *Run) addStats(r *run.Result) {
 		r.Ledger = l.Ledger()
 	}
 	r.Stats = &s
+}
+
+// noteLoading keeps the writer's counters so far.
+func (x *Run) noteLoading() {
+	x.total.Loading = x.total.Compute
+	if x.Engine != nil {
+		addFields(reflect.ValueOf(&x.total.Loading).Elem(), reflect.ValueOf(x.Engine.Stats()))
+	}
 }
 
 // collect adds the counters of the writer's last boot: when the next one begins,

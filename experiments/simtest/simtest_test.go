@@ -1,45 +1,250 @@
 package simtest_test
 
 import (
+	"errors"
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
 	"runtime"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments"
+	"tornpage/experiments/design/local"
 	"tornpage/experiments/simtest"
+	"tornpage/experiments/workload/register"
+	"tornpage/internal/testtier"
 )
 
-// recorder keeps what a test logs and why it stops, instead of failing the real test.
+// recorder keeps what a test says and whether it fails, instead of failing the real test.
 type recorder struct {
 	testing.TB
-	log, fatal string
+	log    string
+	failed bool
 }
 
-func (r *recorder) Logf(format string, args ...any) { r.log += fmt.Sprintf(format, args...) }
+func (r *recorder) Name() string                    { return "TestTornPage" }
+func (r *recorder) Logf(format string, args ...any) { r.log += fmt.Sprintf(format, args...) + "\n" }
+func (r *recorder) Error(args ...any)               { r.Errorf("%s", fmt.Sprint(args...)) }
+
+func (r *recorder) Errorf(format string, args ...any) {
+	r.Logf(format, args...)
+	r.failed = true
+}
 
 func (r *recorder) Fatalf(format string, args ...any) {
-	r.fatal = fmt.Sprintf(format, args...)
+	r.Errorf(format, args...)
 	runtime.Goexit()
 }
 
-func runBuiltin(t *testing.T, name string) *recorder {
+// record runs a test under some -tornpage flags, such as "seeds=3".
+func record(t *testing.T, flags string, test func(testing.TB)) *recorder {
+	for _, name := range []string{"seed", "seeds", "for", "plan", "shrink", "nearby", "strategy", "shard", "report"} {
+		f := flag.Lookup("tornpage." + name).Value
+		defer func(old string) { require.NoError(t, f.Set(old)) }(f.String())
+		require.NoError(t, f.Set(""))
+	}
+	for setting := range strings.FieldsSeq(flags) {
+		name, value, _ := strings.Cut(setting, "=")
+		require.NoError(t, flag.Set("tornpage."+name, value))
+	}
+
 	r := &recorder{TB: t}
-	var test sync.WaitGroup
-	test.Go(func() { simtest.Builtin(r, name) }) // Fatalf ends its goroutine
-	test.Wait()
+	var running sync.WaitGroup
+	running.Go(func() { test(r) }) // Fatalf ends its goroutine
+	running.Wait()
 	return r
 }
 
+func builtin(t *testing.T, flags, name string, options ...simtest.Option) *recorder {
+	return record(t, flags, func(t testing.TB) { simtest.Builtin(t, name, options...) })
+}
+
+func (r *recorder) requirePass(t *testing.T, text string) {
+	t.Helper()
+	require.False(t, r.failed, r.log)
+	require.Contains(t, r.log, text)
+}
+
+func (r *recorder) requireFailure(t *testing.T, text string) {
+	t.Helper()
+	require.True(t, r.failed, r.log)
+	require.Contains(t, r.log, text)
+}
+
+func savedPlan(t *testing.T) (file, text string) {
+	files, err := filepath.Glob("testdata/tornpage/TestTornPage/*.plan")
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	contents, err := os.ReadFile(files[0])
+	require.NoError(t, err)
+	return files[0], string(contents)
+}
+
+var (
+	noImages = simtest.Set("full_page_writes", "off")
+	powerCut = simtest.Faults("at 100ms for 10ms power-off db-m")
+)
+
 func TestBuiltin(t *testing.T) {
 	t.Chdir(t.TempDir())
-	require.NoError(t, flag.Set("tornpage.seeds", "3"))
+	builtin(t, "seeds=3", "local/register").requirePass(t, "seeds 1 to 3: ")
+	builtin(t, "", "local/nothing").requireFailure(t, "local/register")
+}
 
-	r := runBuiltin(t, "local/register")
-	require.Empty(t, r.fatal)
-	require.Contains(t, r.log, "seeds 1 to 3: ")
+func TestMisspelledNames(t *testing.T) {
+	for want, option := range map[string]simtest.Option{
+		`did you mean "full_page_writes"`: simtest.Set("full_page_write", "off"),
+		`did you mean "db-m"`:             simtest.Faults("at 1ms power-off dbm"),
+		`did you mean "power-off"`:        simtest.Faults("at 1ms poweroff db-m"),
+		`did you mean "checkpoint.begun"`: simtest.Faults("after 1 checkpoint.begn kill db"),
+		`did you mean "pages"`:            simtest.Expect("page"),
+		`give settings with Set`:          simtest.Faults("config fpw=off"),
+	} {
+		builtin(t, "", "local/register", option).requireFailure(t, want)
+	}
+}
 
-	require.Contains(t, runBuiltin(t, "local/nothing").fatal, "local/register")
+// TestManual follows docs/testing.md from the failure to its fix.
+func TestManual(t *testing.T) {
+	text, err := os.ReadFile("../../docs/testing.md")
+	require.NoError(t, err)
+	page := strings.ReplaceAll(string(text), "\r", "")
+	source, err := os.ReadFile("faults_test.go")
+	require.NoError(t, err)
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(page, -1)
+	for _, block := range blocks[1:] {
+		assert.Contains(t, strings.ReplaceAll(string(source), "\r", ""), block[1])
+	}
+
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	failure := builtin(t, "", "local/register", noImages, powerCut)
+	failure.requireFailure(t, "--shell")
+	_, report, _ := strings.Cut(page, "--- FAIL: TestTornPage\n")
+	report, _, _ = strings.Cut(report, "```")
+	for part := range strings.SplitSeq(report, "...") {
+		assert.Contains(t, strings.Join(strings.Fields(failure.log), " "), strings.Join(strings.Fields(part), " "))
+	}
+
+	// The saved plan fails until the test's setting changes or goes.
+	builtin(t, "seeds=1 shrink=0", "local/register", noImages, powerCut).requireFailure(t, "this is a saved failure")
+	builtin(t, "seeds=1", "local/register", simtest.Set("fpw", "on"), powerCut).requirePass(t, "0 of 20 now")
+	builtin(t, "seeds=1 nearby=0", "local/register", powerCut).requirePass(t, "seeds 1 to 1")
+}
+
+func TestSetInGeneratedPlans(t *testing.T) {
+	t.Chdir(t.TempDir())
+	builtin(t, "seeds=20 shrink=0", "local/register", noImages, simtest.Set("clients", "1")).requireFailure(t, "broken")
+	_, plan := savedPlan(t)
+	assert.Contains(t, plan, "fpw=off")
+	assert.Contains(t, plan, " clients=1 ")
+}
+
+func TestExpect(t *testing.T) {
+	t.Chdir(t.TempDir())
+	builtin(t, "seeds=4", "local/register", powerCut, simtest.Expect("pages")).requireFailure(t, "no seed broke the check pages")
+	builtin(t, "seeds=8", "local/register", noImages, powerCut, simtest.Expect("dirty")).requireFailure(t, "no seed broke the check dirty")
+
+	refuse := simtest.Check(func(simtest.Result) error { return errors.New("too slow") })
+	builtin(t, "", "local/register", noImages, powerCut, simtest.Expect("pages"), refuse).requireFailure(t, "too slow")
+	builtin(t, "", "local/register", powerCut, simtest.Expect("condition"), refuse).requirePass(t, "failed as expected")
+	assert.NoDirExists(t, "testdata")
+}
+
+func TestStepWithoutEffect(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, step := range []string{"after 100000 wal.flushed on db kill db", "at 50ms for 10ms cut c1 -> c2"} {
+		r := builtin(t, "seeds=2", "local/register", powerCut, simtest.Faults(step))
+		r.requireFailure(t, "never took effect:\n  "+step+"\n")
+	}
+}
+
+func TestPlanUnderManySeeds(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const plan = "tornpage plan 1\nscenario local/register\nconfig fpw=off\nseed 2\nat 100ms for 10ms power-off db-m\n"
+	require.NoError(t, os.WriteFile("cut.plan", []byte(plan), 0o644))
+
+	builtin(t, "plan=cut.plan", "local/register").requirePass(t, "cut.plan")
+	for _, flags := range []string{"seeds=20", "for=1h", "seed=6", "shard=1/2 seeds=40"} {
+		builtin(t, "plan=cut.plan shrink=0 "+flags, "local/register").requireFailure(t, "seed 6: ")
+	}
+	builtin(t, "plan=cut.plan seeds=5", "local/register", simtest.Set("fpw", "on")).requirePass(t, "seeds 2 to 6")
+}
+
+func TestConditionIsShrunkAndReplayed(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	faults := simtest.Faults("at 20ms for 5ms pause c1\nat 100ms for 300ms pause db")
+	stallsUnder := func(limit time.Duration) simtest.Option {
+		return simtest.Check(func(r simtest.Result) error {
+			if r.LongestStall > limit {
+				return fmt.Errorf("commits stalled for %v", r.LongestStall)
+			}
+			return nil
+		})
+	}
+
+	builtin(t, "", "local/register", faults, stallsUnder(200*time.Millisecond)).requireFailure(t, "commits stalled for")
+	file, plan := savedPlan(t)
+	assert.Contains(t, plan, "pause db")
+	assert.NotContains(t, plan, "pause c1")
+
+	builtin(t, "plan="+file, "local/register", faults, stallsUnder(200*time.Millisecond)).requireFailure(t, "commits stalled for")
+	builtin(t, "seeds=1", "local/register", faults, stallsUnder(2*time.Second)).requirePass(t, "seeds 1 to 1")
+}
+
+// A plan with one write would break this condition under any setting, so a fix could never pass it.
+func TestShrinkingKeepsTheWorkloadOfARatio(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	smallWAL := simtest.Check(func(r simtest.Result) error {
+		if r.WALBytesPerCommit > 300 {
+			return fmt.Errorf("%.0f bytes of WAL per transaction", r.WALBytesPerCommit)
+		}
+		return nil
+	})
+	builtin(t, "seeds=2", "local/register", powerCut, smallWAL).requireFailure(t, "bytes of WAL per transaction")
+
+	noTears := []simtest.Option{noImages, simtest.Set("disk.sector", "8192"), simtest.Set("kill.torn-writes", "off")}
+	builtin(t, "seeds=2", "local/register", append(noTears, powerCut, smallWAL)...).requirePass(t, "seeds 1 to 2")
+}
+
+func TestResult(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var r simtest.Result
+	keep := simtest.Check(func(result simtest.Result) error {
+		r = result
+		return nil
+	})
+
+	builtin(t, "seed=3", "local/register", simtest.Set("ops", "200"), simtest.Faults("at 100ms for 300ms pause db"), keep).requirePass(t, "")
+	assert.EqualValues(t, 3, r.Seed)
+	assert.GreaterOrEqual(t, r.Commits+r.Reads+r.Failed, 200)
+	assert.InDelta(t, 300*time.Millisecond, r.LongestStall, float64(50*time.Millisecond))
+	assert.Less(t, r.MedianCommit, 5*time.Millisecond)
+	assert.Positive(t, r.FullPageImages)
+
+	// Loading a thousand accounts writes more WAL than these few transfers.
+	builtin(t, "seed=3", "local/bank", simtest.Set("keys", "1000"), simtest.Set("ops", "4"), simtest.Faults(), keep).requirePass(t, "")
+	assert.InDelta(t, float64(r.WALBytes)/float64(r.Commits), r.WALBytesPerCommit, r.WALBytesPerCommit/4)
+	assert.Zero(t, r.LongestStall)
+}
+
+func TestOptionsOfOwnDesign(t *testing.T) {
+	t.Chdir(t.TempDir())
+	design := local.Design()
+	design.Name = "mine"
+	sc, err := experiments.Compose(design, register.Workload())
+	require.NoError(t, err)
+
+	r := record(t, "", func(t testing.TB) { simtest.RunScenario(t, sc, noImages, powerCut, simtest.Expect("pages")) })
+	r.requirePass(t, "mine/register seed")
 }

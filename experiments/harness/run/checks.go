@@ -52,6 +52,17 @@ func LookUpCheck(name string) CheckInfo {
 	return CheckInfo{}
 }
 
+// CheckNames lists the common checks, and those that the scenario describes.
+func (s Scenario) CheckNames() (names []string) {
+	for _, c := range allChecks {
+		names = append(names, c.Name)
+	}
+	for _, c := range slices.Concat(s.Checks, s.OtherChecks) {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
 // Exception returns what a check excused in order to hold, or "". Whatever shows the check as passed must show this too.
 func Exception(v checkers.Verdict) string {
 	isRemark := LookUpCheck(v.Check).Is(remarks) && !strings.HasPrefix(v.What, "except")

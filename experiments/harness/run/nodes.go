@@ -39,6 +39,15 @@ type Node struct {
 // TargetedClients returns the clients that exist in every drawn plan.
 func TargetedClients() []string { return []string{"c1", "c2"} }
 
+// DropAbsentClient removes the steps against the second client, which the plan generators take for granted, from a plan with one client.
+func DropAbsentClient(p faults.Plan) faults.Plan {
+	if clients, _ := faults.Lookup(p.Params, "clients"); clients != "1" {
+		return p
+	}
+	namesSecond := func(s faults.Step) bool { return slices.Contains(strings.Fields(s.String()), TargetedClients()[1]) }
+	return p.WithSteps(slices.DeleteFunc(slices.Clone(p.Steps), namesSecond))
+}
+
 // ConnectionFaults returns the kinds of fault that can affect a design that uses
 // only connections, which neither reorder nor duplicate messages.
 func ConnectionFaults() []faults.Kind {

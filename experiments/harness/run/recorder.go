@@ -38,6 +38,7 @@ type Recorder struct {
 	Narrative   *narrative.Log       // nil unless the run will have statements; its methods accept nil
 	OnExit      func(process string) // optional
 	OnEnd       func(*checkers.Op)   // optional
+	OnFirstOp   func()               // optional; the workload has loaded its data
 
 	ops      int64
 	values   uint64
@@ -49,6 +50,9 @@ type Recorder struct {
 
 // Begin records the call of an operation and returns its index in History.Ops.
 func (r *Recorder) Begin(op checkers.Op) int {
+	if r.ops == 0 && r.OnFirstOp != nil {
+		r.OnFirstOp()
+	}
 	r.ops++
 	op.ID = r.ops
 	op.Outcome = checkers.Pending

@@ -21,10 +21,17 @@ type Scenario struct {
 	Normalize func(faults.Plan) (faults.Plan, error)
 	// Demands, if set, returns the guarantees that a plan demands. The rows and totals of a hunt then have their results.
 	Demands func(faults.Plan) []Demand
+	// CheckMarks, if set, returns an error if a step waits for a mark that the system does not declare.
+	CheckMarks func(faults.Plan) error
+	// Condition, if set, judges each traced run once more. Its error breaks ConditionCheck.
+	Condition func(*Traced) error
 
 	Plans
 	Wording
 }
+
+// ConditionCheck is the name of the check that a Go test adds through Scenario.Condition.
+const ConditionCheck = "condition"
 
 // Demand is a guarantee that a plan asks for. Judge returns a vacuous verdict for a run that has not tested it.
 type Demand struct {
@@ -86,6 +93,14 @@ func (o Overrides) Apply(p faults.Plan, set func(p faults.Plan, key, value strin
 	for _, kv := range o.Values {
 		p, _ = set(p, kv.Key, kv.Value)
 	}
+	return p
+}
+
+// WithoutSetting returns a plan in which a setting has its default.
+func WithoutSetting(p faults.Plan, key string) faults.Plan {
+	hasKey := func(kv faults.KV) bool { return kv.Key == key }
+	p.Params = slices.DeleteFunc(slices.Clone(p.Params), hasKey)
+	p.Config = slices.DeleteFunc(slices.Clone(p.Config), hasKey)
 	return p
 }
 

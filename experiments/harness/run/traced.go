@@ -77,7 +77,7 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 		return nil, err
 	}
 	_, checked := x.Procedure.(*Checked) // other runs have no history
-	x.traced, x.narrates = true, checked && !opt.SkipStatements || opt.TimeEveryEvent || opt.Pages != nil
+	x.traced, x.narrates = true, checked && (!opt.SkipStatements || s.Condition != nil) || opt.TimeEveryEvent || opt.Pages != nil
 	if m.Result, err = x.Execute(); err != nil {
 		return nil, err
 	}
@@ -89,7 +89,17 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 		m.Beyond = beyondBudget(m.Result, s.BudgetFor(p))
 		m.explainExitByTear()
 	}
+	if s.Condition != nil {
+		m.Verdicts = append(m.Verdicts, conditionVerdict(s.Condition(m)))
+	}
 	return m, nil
+}
+
+func conditionVerdict(err error) checkers.Verdict {
+	if err != nil {
+		return checkers.Verdict{Check: ConditionCheck, Result: checkers.Broken, What: err.Error()}
+	}
+	return checkers.Verdict{Check: ConditionCheck, Result: checkers.Holds}
 }
 
 // fell is the result of a run whose world panicked.

@@ -47,6 +47,9 @@ type Row struct {
 	windows *WindowCoverage
 }
 
+// Ran returns the plan whose result the row of a hunt has. That is not always the one that the strategy drew.
+func (r *Row) Ran() faults.Plan { return r.plan }
+
 // RowOf keeps of a run what a hunt adds up.
 func RowOf(m *run.Traced) *Row {
 	r := &Row{

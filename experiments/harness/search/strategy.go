@@ -48,5 +48,37 @@ func (Swarm) About() string {
 // Plan implements Strategy.
 func (Swarm) Plan(sc run.Scenario, seed uint64) faults.Plan { return sc.Plan(seed) }
 
+// Reseeded is the strategy of a written plan: every seed runs the same steps and settings.
+type Reseeded struct{ Written faults.Plan }
+
+// Name implements Strategy.
+func (Reseeded) Name() string { return "plan" }
+
+// About implements Strategy.
+func (Reseeded) About() string { return "one plan with different seeds" }
+
+// Plan implements Strategy.
+func (s Reseeded) Plan(_ run.Scenario, seed uint64) faults.Plan {
+	p := s.Written
+	p.Seed, p.Comment = seed, nil // the comment records the result and the origin of one seed
+	return p
+}
+
+// ForSettings returns a strategy whose plans suit settings that the caller will give each of them.
+func ForSettings(s Strategy, fixed []faults.KV) Strategy {
+	correlated := Correlated{Values: fixed}
+	for _, kv := range fixed {
+		correlated.Fixed = append(correlated.Fixed, kv.Key)
+	}
+
+	switch s.(type) {
+	case Correlated:
+		return correlated
+	case *Windows:
+		return &Windows{Correlated: correlated}
+	}
+	return s
+}
+
 // FindStrategy returns the strategy of a name.
 func FindStrategy(name string) (Strategy, error) { return Find(Strategies(), name) }

@@ -80,7 +80,8 @@
 //	-tornpage.seed=7      run this one, or start there
 //	-tornpage.for=5m      run as many as fit into this time
 //	-tornpage.strategy=S  draw plans with these strategies; default swarm,windows
-//	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown
+//	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown;
+//	                      with seeds, seed, for or shard, run it under those seeds
 //	-tornpage.shard=1/4   run one part of the seeds
 //	-tornpage.shrink=0    do not shrink; else a number of runs, or a time for the whole report
 //	-tornpage.nearby=200  run so many schedules near each saved plan; 0: none

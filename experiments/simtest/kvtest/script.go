@@ -91,7 +91,7 @@ func (s Script) Plan(t testing.TB, scenario Scenario, seed uint64) faults.Plan {
 }
 
 // RunScript is Run with the faults of a script. Seeds still vary the operations, the
-// schedule and the sectors that survive. It also fails if a step never happens.
+// schedule and the sectors that survive. It also fails if a step never takes effect.
 func RunScript(t testing.TB, s Scenario, script Script) {
 	t.Helper()
 	newDriver(t, s).RunScript(driver.Script(script))

@@ -115,10 +115,10 @@ func (s Scenario) Spec(name string) (userrun.Spec, error) {
 }
 
 // RunScenario runs seeds of a scenario that experiments.Compose made, such as
-// your own storage under a built-in workload.
-func RunScenario(t testing.TB, sc interface{ Harness() run.Scenario }) {
+// your own storage under a built-in workload. It takes the options of package simtest.
+func RunScenario(t testing.TB, sc interface{ Harness() run.Scenario }, options ...func(*driver.Choices)) {
 	t.Helper()
-	driver.New(t, driver.Config{Scenario: sc.Harness()}).Run()
+	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Program: driver.OwnProgram}, options)
 }
 
 // Setting is what the plan of this run says for one of Scenario.Settings. m is

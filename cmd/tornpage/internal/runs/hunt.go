@@ -168,7 +168,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 // chosenStrategy returns the strategy that --strategy names, or that of the given plan.
 func (f *runFlags) chosenStrategy(sc experiments.Scenario) (search.Strategy, error) {
 	if f.given != nil {
-		return reseeded{f.given.plan}, nil
+		return search.Reseeded{Written: f.given.plan}, nil
 	}
 	if f.chosen != nil && f.chosen.Name() == f.strategy {
 		return f.chosen, nil
@@ -177,15 +177,8 @@ func (f *runFlags) chosenStrategy(sc experiments.Scenario) (search.Strategy, err
 	if err != nil {
 		return nil, app.Usage(err, "leave --strategy out")
 	}
-	correlated := search.Correlated{Fixed: f.setKeys(sc), Values: f.setValues(sc)}
-	switch s.(type) {
-	case search.Correlated:
-		s = correlated
-	case *search.Windows:
-		s = &search.Windows{Correlated: correlated}
-	}
-	f.chosen = s
-	return s, nil
+	f.chosen = search.ForSettings(s, f.setValues(sc))
+	return f.chosen, nil
 }
 
 // setKeys returns the keys given with --set, spelled as in a plan.

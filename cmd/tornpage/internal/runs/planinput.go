@@ -22,18 +22,6 @@ import (
 // scenarioOrPlan describes the argument of run and hunt in errors.
 const scenarioOrPlan = "a scenario or a plan file"
 
-// reseeded is the strategy of a plan file: every seed runs the same steps and settings.
-type reseeded struct{ plan faults.Plan }
-
-func (reseeded) Name() string  { return "plan" }
-func (reseeded) About() string { return "one plan with different seeds" }
-
-func (s reseeded) Plan(_ run.Scenario, seed uint64) faults.Plan {
-	p := s.plan
-	p.Seed, p.Comment = seed, nil // the comment records the result and the origin of one seed
-	return p
-}
-
 // isPlanFile reports whether an argument means a file. A scenario hides a file of the same name.
 func isPlanFile(arg string) bool {
 	if _, err := experiments.Find(arg); err == nil {

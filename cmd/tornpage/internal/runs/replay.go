@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
+	"tornpage/internal/program"
 )
 
 // replayFlags are the flags of replay.
@@ -116,6 +117,10 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	var said bool
 	if r.expected, said, err = run.ExpectedOf(g.plan); err != nil {
 		return app.Usage(fmt.Errorf("%s: %w", g.file, err), "fix or remove the comment")
+	}
+	if r.expected.Check == run.ConditionCheck {
+		return app.Unknown(fmt.Errorf("%s broke a Go test's own condition, which only that test can check", g.file),
+			"run the test with -tornpage.plan, or see what happens with: "+program.Command()+" run "+app.QuoteFile(g.file))
 	}
 	if _, err := preflight(a, sc, g.plan, 1); err != nil {
 		return err
@@ -324,7 +329,7 @@ func afterReplay(a *app.App, r *replayed, w *watchFlags) {
 	case r.b != nil || w.any():
 		event := ShownAt(r.m.Worst(), r.m.History, r.m.Events)
 		if r.story != nil && len(r.story.Told) > 0 {
-			event = r.story.Told[len(r.story.Told)-1].Event
+			event = r.story.DecisiveEvent()
 		}
 		a.Next("tornpage replay %s --until %d --shell", app.QuoteFile(r.file), event)
 	default:

@@ -55,7 +55,7 @@ func (f *huntFlags) file(sc experiments.Scenario) huntFile {
 	h := huntFile{Format: resumeFormat, Scenario: sc.Name, From: f.seed, Set: f.set, NoFaults: f.noFaults, Strategy: f.strategy}
 	h.Build, _ = app.ExecutableHash() // without it, only a warning is lost
 	if f.given != nil {
-		h.Plan = faults.Print(reseeded{f.given.plan}.Plan(sc.Harness(), f.seed))
+		h.Plan = faults.Print(search.Reseeded{Written: f.given.plan}.Plan(sc.Harness(), f.seed))
 	}
 	for _, kv := range slices.Concat(f.first.Params, f.first.Config) {
 		if strings.Contains(kv.Value, "@sha256:") && slices.Contains(f.setKeys(sc), kv.Key) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
-	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 	"tornpage/internal/program"
@@ -131,7 +129,7 @@ func (f *runFlags) draw(sc experiments.Scenario, seed uint64) (faults.Plan, erro
 // keepDistinct removes seed.offset from a drawn plan that will lose its faults. It would repeat an earlier seed's run.
 func (f *runFlags) keepDistinct(p faults.Plan) faults.Plan {
 	if f.noFaults {
-		p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == "seed.offset" })
+		return run.WithoutSetting(p, "seed.offset")
 	}
 	return p
 }
@@ -150,15 +148,7 @@ func (f *runFlags) change(p faults.Plan) (faults.Plan, error) {
 	if f.noFaults {
 		p = p.WithSteps(nil)
 	}
-	if clients, _ := faults.Lookup(p.Params, "clients"); clients == "1" {
-		p = p.WithSteps(slices.DeleteFunc(slices.Clone(p.Steps), namesSecondClient))
-	}
-	return p, nil
-}
-
-// namesSecondClient reports whether a step needs the second client, which the plan generators take for granted.
-func namesSecondClient(step faults.Step) bool {
-	return slices.Contains(strings.Fields(step.String()), scenario.TargetedClients()[1])
+	return run.DropAbsentClient(p), nil
 }
 
 // runOne runs one seed.

@@ -41,7 +41,7 @@ func (d *Driver) adaptOptions() {
 		if isOwn := func(own search.Strategy) bool { return own.Name() == s.Name() }; slices.ContainsFunc(d.cfg.Strategies, isOwn) {
 			continue
 		}
-		d.opt.strategies[i] = d.adapt(s)
+		d.opt.strategies[i] = d.adapt(search.ForSettings(s, d.settings))
 		if d.cfg.Vary != nil {
 			d.opt.strategies[i] = adapted{d.opt.strategies[i], d.cfg.Vary}
 		}

@@ -18,11 +18,17 @@ type Config struct {
 	RealProcesses bool
 	// Deterministic says that other tests show that a seed always gives the same run, so none is repeated.
 	Deterministic bool
+	// Program is the command that can replay the scenario's plans in its shell; "": there is none.
+	Program string
 
+	Choices
 	Planning
 	Observers
 	Diagnosis
 }
+
+// OwnProgram stands for a user's build of the command, which knows the user's design.
+const OwnProgram = "YOUR-TORNPAGE-PROGRAM"
 
 // Planning adjusts which plans run.
 type Planning struct {

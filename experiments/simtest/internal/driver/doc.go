@@ -13,7 +13,8 @@
 // spell, times 1,000,000. The shard I/N runs the I-th of N equal parts of the seeds: of
 // -tornpage.seeds if that is set, and otherwise of 1,000,000.
 //
-// Reading route: config.go, run.go with flags.go and adapt.go; fixed.go, sweep.go and script.go
-// (other sources of plans); plans.go, explain.go and report.go (a failure); regression.go
-// (a saved failure); known.go, survey.go, breakpoint.go, watchdog.go.
+// Reading route: config.go, run.go with flags.go and adapt.go; choices.go, settings.go and condition.go
+// (a test's options); fixed.go,
+// sweep.go, script.go and written.go (other sources of plans); plans.go, explain.go and report.go (a failure); regression.go
+// (a saved failure); expect.go, known.go, survey.go, breakpoint.go, watchdog.go.
 package driver

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,6 +48,9 @@ func (d *Driver) explain(f failedRun) {
 	if f.file != "" {
 		lines = append(lines, d.shrinkAdvice(f.more)...)
 		lines = append(lines, "  replay: "+f.more.Replay)
+	}
+	if f.file != "" && told != nil && d.cfg.Program != "" {
+		lines = append(lines, "  shell:  "+d.shellLine(f.file, told))
 	}
 	lines = append(lines, fmt.Sprintf("  plan:   %s (%s), hash %016x", cmp.Or(f.file, "not saved"), format.Plural(len(f.Plan.Steps), "step"), f.Hash))
 
@@ -115,6 +119,14 @@ func (d *Driver) shrinkAdvice(more story.More) []string {
 // replayLine is the command that runs a file of this test again.
 func (d *Driver) replayLine(file string) string {
 	return d.testCommand() + " -tornpage.plan=" + shell.QuoteFile(file)
+}
+
+// shellLine is the command that opens a failure in the shell. Its path is absolute, because go test may run in another folder.
+func (d *Driver) shellLine(file string, told *story.Story) string {
+	if absolute, err := filepath.Abs(file); err == nil {
+		file = absolute
+	}
+	return fmt.Sprintf("%s replay %s --until %d --shell", d.cfg.Program, shell.QuoteFile(file), told.DecisiveEvent())
 }
 
 // testCommand is the command that runs only this test.

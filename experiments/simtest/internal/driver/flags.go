@@ -21,7 +21,7 @@ var (
 	shardFlag    = define("shard", "run only part `I/N` of the seeds, for N parallel jobs")
 	seedsFlag    = define("seeds", "run so `many` seeds; default: as many as a second has room for")
 	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m; 0: only a few")
-	planFlag     = define("plan", "run this plan or bundle `file` and no seed")
+	planFlag     = define("plan", "run this plan or bundle `file`; with seeds, for, seed or shard, under other seeds")
 	shrinkFlag   = define("shrink", "shrink a failing plan for so many `runs`, or a time such as 5m; 0: leave it; default: 1000")
 	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
 	nearbyFlag   = define("nearby", "run so `many` schedules near a saved plan; 0: none; default: enough to find its bug again")
@@ -61,6 +61,7 @@ type options struct {
 	limit        time.Duration            // for all strategies together; 0: none
 	isEnough     func(events uint64) bool // if set, it may end a hunt after any seed
 	plan, report string
+	reseeds      bool // the plan runs under other seeds than its own
 	strategies   []search.Strategy
 	sweeps       bool          // the strategies include SweepName, which is not in that list
 	tries        int           // of the shrinker
@@ -108,10 +109,13 @@ func parseFlags(cfg Config) (o options, err error) {
 		o.tries, o.shrinkTime, o.reportTime = timedTries, limit*3/5, limit*2/5
 		o.shrinksPlan = o.plan != ""
 	} else if *shrinkFlag != "" {
+		o.shrinksPlan = o.plan != "" && *shrinkFlag != "0"
 		if o.tries, err = strconv.Atoi(*shrinkFlag); err != nil || o.tries < 0 {
 			return o, fmt.Errorf("-tornpage.shrink=%q is no number of runs: write 1000, 5m, or 0 to leave a plan as it is", *shrinkFlag)
 		}
 	}
+
+	o.reseeds = o.plan != "" && (o.chosen || o.limit > 0 || *seedsFlag != "" || *shardFlag != "")
 
 	o.nearby = automatic
 	if *nearbyFlag != "" {
@@ -141,4 +145,15 @@ func (o *options) selectShard(text string) error {
 		o.seeds = size
 	}
 	return nil
+}
+
+// warnOfFlags says which of some flags are set, although this kind of test has no use for them.
+// It does not fail the test, because the flags may be meant for others of its package.
+func (d *Driver) warnOfFlags(test string, names ...string) {
+	d.t.Helper()
+	for _, name := range names {
+		if value := flag.Lookup("tornpage." + name).Value.String(); value != "" && value != "0" {
+			Notify(d.t, fmt.Sprintf("warning: -tornpage.%s has no effect on %s", name, test))
+		}
+	}
 }

@@ -90,8 +90,7 @@ func (d *Driver) unknownFailure(ran outcome) *outcome {
 
 // triage counts and logs the failure of a seed if it is known, and returns nil. Otherwise it returns the run to report.
 func (d *Driver) triage(strategy search.Strategy, r *search.Row) *outcome {
-	p := strategy.Plan(d.sc, r.Seed)
-	if failed := d.unknownFailure(outcome{p, r.Verdict, r.Hash}); failed != nil {
+	if failed := d.unknownFailure(outcome{r.Ran(), r.Verdict, r.Hash}); failed != nil {
 		return failed
 	}
 

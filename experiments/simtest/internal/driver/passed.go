@@ -19,14 +19,27 @@ func (d *Driver) showFirstSeed(strategy search.Strategy) {
 	}
 
 	var m *run.Traced
+	p := d.planOf(strategy, d.opt.first)
 	d.guard(func() (err error) {
-		m, err = d.sc.Trace(strategy.Plan(d.sc, d.opt.first), run.Options{})
+		m, err = d.sc.Trace(p, run.Options{})
 		return err
 	})
 	if m.Worst().Green() { // otherwise it is a known failure
-		replay := fmt.Sprintf("%s -tornpage.seed=%d -tornpage.strategy=%s", d.testCommand(), d.opt.first, strategy.Name())
-		d.showPass(m, replay)
+		d.showPass(m, d.seedLine(strategy, d.opt.first))
 	}
+}
+
+// seedLine is the command that runs one seed of this test again.
+func (d *Driver) seedLine(strategy search.Strategy, seed uint64) string {
+	if d.opt.plan != "" {
+		return fmt.Sprintf("%s -tornpage.seed=%d", d.replayLine(d.opt.plan), seed)
+	}
+
+	line := fmt.Sprintf("%s -tornpage.seed=%d", d.testCommand(), seed)
+	if d.steps == nil || *strategyFlag != "" {
+		line += " -tornpage.strategy=" + strategy.Name()
+	}
+	return line
 }
 
 // showPass logs the statements of a run that passed, and writes its report if -tornpage.report asks for one.
@@ -52,10 +65,10 @@ func (d *Driver) showPass(m *run.Traced, replay string) {
 	d.t.Logf("report %s", file)
 }
 
-// logStatements says what happened in a run, with go test -v.
+// logStatements says what happened in a run, with go test -v or if its figures broke the test's condition.
 func (d *Driver) logStatements(m *run.Traced) {
 	d.t.Helper()
-	if !testing.Verbose() {
+	if !testing.Verbose() && m.Worst().Check != run.ConditionCheck {
 		return
 	}
 	if lines := m.Statements().Lines(); len(lines) > 0 {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -45,9 +46,7 @@ func (d *Driver) kept() bool {
 // shown.
 func (d *Driver) only(file string) {
 	d.t.Helper()
-	if p := d.read(file); p.Scenario != d.sc.Name {
-		d.t.Skipf("%s is a plan of %s", file, p.Scenario)
-	}
+	d.namedPlan()
 
 	stops := newBreakpoints(d.cfg.Breakpoints)
 	opt := run.Options{Trace: stops.observe}
@@ -62,6 +61,27 @@ func (d *Driver) only(file string) {
 	}
 }
 
+// namedPlan returns the plan that -tornpage.plan names. It skips the test if that is another scenario's.
+func (d *Driver) namedPlan() faults.Plan {
+	d.t.Helper()
+	p := d.read(d.opt.plan)
+	if p.Scenario == d.sc.Name {
+		isPlanNoticed.Store(true)
+		d.warnOfFlags("a plan, which has its own faults", "strategy")
+		return p
+	}
+
+	if !isPlanNoticed.Swap(true) && !testing.Verbose() {
+		Notify(d.t, fmt.Sprintf("%s is a plan of %s, so the tests of other scenarios are skipped", d.opt.plan, p.Scenario))
+	}
+	d.t.Skipf("%s is a plan of %s", d.opt.plan, p.Scenario)
+	return p
+}
+
+// isPlanNoticed says that some test has run the named plan, or has said why it does not.
+var isPlanNoticed atomic.Bool
+
+// read returns the plan in a file. A plan of this scenario gets the test's settings.
 func (d *Driver) read(file string) faults.Plan {
 	d.t.Helper()
 	text, err := textin.ReadFile(file, 256<<20)
@@ -72,7 +92,15 @@ func (d *Driver) read(file string) faults.Plan {
 	if err != nil {
 		d.t.Fatalf("simtest: %v; fix the plan or delete it", err)
 	}
-	return in.Plan
+	if in.Plan.Scenario != d.sc.Name {
+		return in.Plan
+	}
+
+	p, err := d.updateSettings(in.Plan)
+	if err != nil {
+		d.t.Fatalf("simtest: %s: %v; fix the plan or delete it", file, err)
+	}
+	return p
 }
 
 // Notify prints a line at once. Without -v, go test shows the log only at the end, and only of a test that has failed.
@@ -128,11 +156,14 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 	}
 	if d.opt.shrinksPlan {
 		d.announce(file, m.Worst())
-		d.shrinkAndExplain(p)
+		d.shrinkAndExplain(m)
 		return false
 	}
 
 	d.explain(failedRun{Traced: m, file: file})
+	if d.opt.plan == "" && d.steps != nil {
+		d.t.Logf("this is a saved failure, which keeps its own faults; if the test has other ones now, delete %s", file)
+	}
 	if d.opt.plan == "" && d.unknownFailure(outcome{p, m.Worst(), m.Hash}) == nil {
 		d.t.Logf("this failure is known, but a saved plan is never excused; move %s out of its folder until the bug is fixed", file)
 	}
@@ -168,13 +199,22 @@ func (d *Driver) red(p faults.Plan, hash uint64) {
 		d.explain(failedRun{Traced: m, file: file})
 		return
 	}
-	d.shrinkAndExplain(p)
+	d.shrinkAndExplain(m)
 }
 
-// shrinkAndExplain saves the smallest plan that fails like p, and fails the test with its explanation.
-func (d *Driver) shrinkAndExplain(p faults.Plan) {
+// shrinkAndExplain saves the smallest plan that fails like a run, and fails the test with its explanation.
+func (d *Driver) shrinkAndExplain(first *run.Traced) {
 	d.t.Helper()
+	if first.Worst().Check == run.ConditionCheck {
+		d.shrinkCondition(first)
+		return
+	}
+
+	p := first.Plan
 	options := shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime, CallTriggers: d.cfg.CallTriggers}
+	for _, kv := range d.settings {
+		options.Keep = append(options.Keep, kv.Key)
+	}
 	options.IsKnown = func(m *run.Traced) bool { return d.isKnown(m.Plan, m.Worst()) }
 
 	var small *shrink.Result
@@ -244,6 +284,7 @@ func (d *Driver) planText(m *run.Traced, comment ...string) string {
 	if d.cfg.NameStatements != nil {
 		m.Plan = d.cfg.NameStatements(d.sc, m.Plan) // a bundle gets them too
 	}
+	m.Plan = d.noteSettings(m.Plan)
 	p := m.Expecting()
 	p.Comment = slices.DeleteFunc(p.Comment, search.IsRateComment) // that of the plan from which this one was made
 	p.Comment = slices.Concat([]string{strings.TrimSpace(m.Explain("")[0])}, comment, p.Comment)

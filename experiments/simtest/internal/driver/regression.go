@@ -135,7 +135,10 @@ func (d *Driver) needsNearby(m *run.Traced) bool {
 
 	_, isBenchmark := d.t.(*testing.B)
 	wantsOneRun := isBenchmark || len(newBreakpoints(d.cfg.Breakpoints).pending) > 0
-	return !wantsOneRun && search.IsInconclusive(m)
+
+	// A nearby schedule has other faults or more operations, for which a test's own limits need not hold.
+	expected, _, _ := run.ExpectedOf(m.Plan)
+	return !wantsOneRun && expected.Check != run.ConditionCheck && search.IsInconclusive(m)
 }
 
 // explainNearby fails the test with a schedule near the plan in a file. It saves that schedule in a

@@ -18,6 +18,7 @@ import (
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/gocmd"
+	"tornpage/sim"
 )
 
 // Driver runs one scenario in one test.
@@ -26,6 +27,9 @@ type Driver struct {
 	cfg Config
 	sc  run.Scenario // cfg.Scenario
 	opt options
+
+	settings []faults.KV   // of cfg.Choices, as a plan spells them
+	steps    *writtenSteps // nil if seeds draw their faults
 
 	sweep Sweep  // nil unless the strategies include it
 	swept uint64 // plans of it that have ended
@@ -76,11 +80,15 @@ func (d *Driver) Run() {
 // replayPlans runs the plan that a flag names, or else the saved ones. It reports whether seeds should follow.
 func (d *Driver) replayPlans() bool {
 	d.t.Helper()
-	if d.opt.plan != "" {
-		d.only(d.opt.plan)
-		return false
+	switch {
+	case d.opt.plan == "":
+		return d.opt.chosen || d.kept()
+	case d.opt.reseeds:
+		d.usePlan(d.namedPlan())
+		return true
 	}
-	return d.opt.chosen || d.kept()
+	d.only(d.opt.plan)
+	return false
 }
 
 // prepare reads the flags and, before seeds run, checks the engine's use of goroutines.
@@ -91,18 +99,36 @@ func (d *Driver) prepare() {
 		d.t.Fatalf("simtest: %v", err)
 	}
 	d.adaptOptions()
-	if d.opt.plan != "" {
+	if d.opt.plan != "" && !d.opt.reseeds {
 		return
 	}
 
 	if stops := newBreakpoints(d.cfg.Breakpoints).pending; len(stops) > 0 {
-		d.t.Fatalf("simtest: %s needs -tornpage.plan", stops[0].Flag)
+		d.t.Fatalf("simtest: %s needs -tornpage.plan, and no flag that chooses seeds", stops[0].Flag)
 	}
 	if !d.cfg.Deterministic && !d.cfg.RealProcesses {
 		p := d.sc.Plan(d.opt.first)
 		p.Steps = slices.DeleteFunc(p.Steps, func(s faults.Step) bool { _, quiet := s.Action.(faults.Quiet); return !quiet })
 		d.checkGoroutines(p)
 	}
+}
+
+// newHunt returns a hunt under the test's settings, which has no seeds yet.
+func (d *Driver) newHunt(strategy search.Strategy) search.Hunt {
+	return search.Hunt{
+		Scenario: d.sc, Strategy: strategy, Jobs: runtime.GOMAXPROCS(0),
+		Change: d.withSettings, Fixed: d.settings, MarksOptional: d.steps != nil,
+	}
+}
+
+// planOf returns the plan whose result counts for a seed.
+func (d *Driver) planOf(strategy search.Strategy, seed uint64) faults.Plan {
+	d.t.Helper()
+	p, err := d.newHunt(strategy).Plan(seed)
+	if err != nil {
+		d.t.Fatalf("simtest: %v", err)
+	}
+	return p
 }
 
 // hunt runs the seeds that opt selects. If one fails it reports that and returns false.
@@ -121,7 +147,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	}
 
 	each := func(r *search.Row) error {
-		d.countRun(strategy, r.Seed)
+		d.countRun(strategy, r.Seed, r)
 		last = r
 		events += r.Events
 		if r.Verdict.Green() {
@@ -135,7 +161,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 		}
 
 		if len(failed) == 0 && d.rechecks(r.Seed, events-r.Events) {
-			if again, err := d.sc.Run(strategy.Plan(d.sc, r.Seed), run.Options{}); err != nil || again.Hash != r.Hash {
+			if again, err := d.sc.Run(r.Ran(), run.Options{}); err != nil || again.Hash != r.Hash {
 				return cmp.Or(err, errDiffers)
 			}
 		}
@@ -148,10 +174,9 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	}
 	var err error
 	d.guard(func() error {
-		all, err = search.Hunt{
-			Scenario: d.sc, Strategy: strategy, From: opt.first, Seeds: opt.seeds, Jobs: runtime.GOMAXPROCS(0), Each: each,
-			Before: opt.before,
-		}.Run(ctx)
+		hunt := d.newHunt(strategy)
+		hunt.From, hunt.Seeds, hunt.Each, hunt.Before = opt.first, opt.seeds, each, opt.before
+		all, err = hunt.Run(ctx)
 		return nil
 	})
 	switch {
@@ -159,7 +184,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 		d.red(failed[0].plan, failed[0].hash)
 		d.listOtherFailures(failed[1:])
 	case errors.Is(err, errDiffers):
-		d.differs(strategy.Plan(d.sc, last.Seed))
+		d.differs(last.Ran())
 	case err != nil && !errors.Is(err, search.ErrEnough) && !errors.Is(err, context.DeadlineExceeded):
 		d.t.Fatalf("simtest: %v", err)
 	default:
@@ -207,9 +232,12 @@ func (d *Driver) seeds() {
 	switch {
 	case first.Seeds == 0:
 		d.t.Fatalf("simtest: not one seed ended within %v: give -tornpage.for more time", d.opt.limit)
-	case d.cfg.Custom && !d.opt.chosen && !d.runFixedPlans():
+	case d.cfg.Custom && d.steps == nil && !d.opt.chosen && !d.runFixedPlans():
+	case !d.stepsTookEffect(first.Seeds):
 	case d.passedRuns == 0:
 		d.t.Errorf("all %d runs ended in known failures, so nothing else was tested", d.knownFailures)
+	case first.Untested() && slices.Contains(first.Missed, sim.MarkIOUnprotected):
+		d.t.Errorf("%d seeds wrote pages that a crash could tear beyond repair, but tore none: add a power cut, or run more seeds", first.Seeds)
 	case first.Untested():
 		d.t.Errorf("%d seeds never reached %s: what they are for was not tested", first.Seeds, strings.Join(first.Missed, ", "))
 	default:
@@ -233,7 +261,7 @@ func (d *Driver) summary(all *search.Totals, wall time.Duration) string {
 	if never := all.NeverStruck(); len(never) > 0 && d.swept == 0 { // a sweep says itself what it has left out
 		s += "; WARNING, planned and never struck: " + join(never)
 	}
-	if disks := d.sc.Space.Names.Disks; d.cfg.Custom && !d.cfg.RealProcesses && len(disks) > 1 && !losesDisks(d.sc.Budget) {
+	if disks := d.sc.Space.Names.Disks; d.cfg.Custom && !d.cfg.RealProcesses && d.steps == nil && len(disks) > 1 && !losesDisks(d.sc.Budget) {
 		s += "; no disk was lost, so replication was not tested: set Scenario.DiskLosses"
 	}
 	return s
@@ -262,11 +290,11 @@ func (d *Driver) reportPass(plans uint64) {
 }
 
 // countRun notes that a plan of a strategy has ended.
-func (d *Driver) countRun(s search.Strategy, seed uint64) {
+func (d *Driver) countRun(s search.Strategy, seed uint64, r *search.Row) {
 	d.progressed.Store(true)
 	d.runs++
 	if d.cfg.Ran != nil {
-		d.cfg.Ran(d.sc, func() faults.Plan { return s.Plan(d.sc, seed) }, fmt.Sprintf("seed %d (%s)", seed, s.Name()))
+		d.cfg.Ran(d.sc, r.Ran, fmt.Sprintf("seed %d (%s)", seed, s.Name()))
 	}
 	if _, ok := s.(Sweep); ok {
 		d.swept++

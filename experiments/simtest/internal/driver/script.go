@@ -3,10 +3,8 @@ package driver
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"tornpage/experiments/harness/run"
@@ -116,66 +114,19 @@ func (s Script) plan(sc run.Scenario, generated faults.Plan) (p faults.Plan, err
 	return p, err
 }
 
-// scripted is the strategy that gives every seed the steps of a valid script.
-type scripted struct {
-	script Script
-	sizes  search.Strategy
-}
-
-func (scripted) Name() string  { return "script" }
-func (scripted) About() string { return "faults written by hand" }
-
-func (s scripted) Plan(sc run.Scenario, seed uint64) faults.Plan {
-	p, _ := s.script.plan(sc, s.sizes.Plan(sc, seed)) // errors do not depend on the seed
-	return p
-}
-
 // RunScript is Run with the faults of a script. Seeds still vary the operations, the
-// schedule and the sectors that survive. It also fails if a step never happens.
+// schedule and the sectors that survive. It also fails if a step never takes effect.
 func (d *Driver) RunScript(script Script) {
 	d.t.Helper()
 	if err := d.sc.CheckPlan(d.ScriptPlan(script, 1)); err != nil {
 		d.t.Fatalf("simtest: the script cannot run: %v", err)
 	}
 	d.prepare()
-	if !d.replayPlans() {
-		return
+	d.useSteps(d.adapt(search.Swarm{}), func(generated faults.Plan) faults.Plan {
+		p, _ := script.plan(d.sc, generated) // errors do not depend on the seed
+		return p
+	})
+	if d.replayPlans() {
+		d.seeds()
 	}
-
-	begin := time.Now()
-	strategy := scripted{script, d.adapt(search.Swarm{})}
-	all, ok := d.hunt(strategy, d.opt)
-	if !ok {
-		return
-	}
-	if unfired := d.neverFired(strategy, all.Seeds); len(unfired) > 0 {
-		d.t.Errorf("in %d seeds, these steps of the script never happened:\n%s\n"+
-			"Is the mark spelled right, and reached before the script heals?",
-			all.Seeds, strings.Join(unfired, "\n"))
-		return
-	}
-	d.t.Logf("%s; hash %016x", d.summary(all, time.Since(begin)), all.Hash)
-	d.reportPass(all.Seeds)
-}
-
-// neverFired returns the steps of a script that happen in none of the seeds.
-func (d *Driver) neverFired(strategy scripted, seeds uint64) (steps []string) {
-	d.t.Helper()
-	script := strategy.script
-	fired := make([]bool, len(script.steps))
-	for n := uint64(0); n < seeds && slices.Contains(fired, false); n++ {
-		r, err := d.sc.Run(strategy.Plan(d.sc, d.opt.first+n), run.Options{})
-		if err != nil {
-			d.t.Fatalf("simtest: %v", err)
-		}
-		for i := range fired {
-			fired[i] = fired[i] || !slices.Contains(r.Unfired, i)
-		}
-	}
-	for i, step := range script.steps {
-		if !fired[i] {
-			steps = append(steps, fmt.Sprint("  ", strings.Join(strings.Fields(step.String()), " ")))
-		}
-	}
-	return steps
 }

@@ -5,14 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
-	"runtime"
 	"strings"
 
 	"tornpage/checkers"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
-	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 
@@ -61,6 +58,7 @@ func (d *Driver) Tally(seeds int) (totals Totals) {
 		d.t.Fatalf("simtest: Tally needs at least one seed, got %d", seeds)
 	}
 	d.prepareSurvey()
+	d.warnOfFlags("Tally", "for", "shrink", "nearby", "report")
 	if d.opt.seeds == anySeeds {
 		d.opt.seeds = uint64(seeds)
 	}
@@ -88,7 +86,7 @@ func (d *Driver) Survey(ctx context.Context, visit func(SurveyedRun) (more bool)
 	d.opt.seeds = math.MaxInt32
 
 	d.survey(ctx, d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
-		run := SurveyedRun{Strategy: strategy.Name(), Plan: strategy.Plan(d.sc, seed), Sweep: d.sweepProgress()}
+		run := SurveyedRun{Strategy: strategy.Name(), Plan: r.Ran(), Sweep: d.sweepProgress()}
 		if !r.Verdict.Green() {
 			run.Message = d.fullMessage(run.Plan, r.Verdict)
 		}
@@ -113,7 +111,7 @@ func (d *Driver) SearchBriefly(first faults.Plan) (found *SurveyedRun, plans int
 
 	events := uint64(0)
 	visit := func(strategy search.Strategy, seed uint64, r *search.Row) bool {
-		if o := d.unknownFailure(outcome{strategy.Plan(d.sc, seed), r.Verdict, r.Hash}); o != nil {
+		if o := d.unknownFailure(outcome{r.Ran(), r.Verdict, r.Hash}); o != nil {
 			message, _, _ := strings.Cut(o.verdict.String(), "\n")
 			found = &SurveyedRun{Plan: o.plan, Message: fmt.Sprintf("seed %d (%s): %.300s", seed, strategy.Name(), message)}
 		}
@@ -131,59 +129,6 @@ func (d *Driver) SearchBriefly(first faults.Plan) (found *SurveyedRun, plans int
 		d.survey(context.Background(), d.opt, visit)
 	}
 	return found, 1 + d.runs
-}
-
-// expectSeeds is how many seeds ExpectFailure tries unless a flag asks for more.
-const expectSeeds = 1000
-
-// ExpectFailure returns the first failure that matches a pattern, and fails the test if there is none.
-func (d *Driver) ExpectFailure(pattern string) Failure {
-	d.t.Helper()
-	want, err := regexp.Compile(pattern)
-	if err != nil {
-		d.t.Fatalf("simtest: ExpectFailure: %v", err)
-	}
-	d.prepareSurvey()
-	if d.opt.seeds == anySeeds || d.opt.seeds < expectSeeds {
-		d.opt.seeds = expectSeeds
-	}
-	fixed, err := d.newFixedPlans()
-	if err != nil {
-		d.t.Fatalf("simtest: %v", err)
-	}
-	var others Totals
-	rounds := []options{d.opt, {first: 1, seeds: uint64(len(fixed)), strategies: []search.Strategy{d.adapt(fixed)}}}
-	for _, opt := range rounds {
-		var found Failure
-		var plan faults.Plan
-		var row *search.Row
-		d.survey(context.Background(), opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
-			f := Failure{seed, strategy.Name(), r.Verdict}
-			if f.Verdict.Result == checkers.Broken && d.matches(want, strategy.Plan(d.sc, seed), f.Verdict) {
-				found, plan, row = f, strategy.Plan(d.sc, seed), r
-				return false
-			}
-			others.add(f)
-			return true
-		})
-		if row != nil {
-			d.logExpected(found, plan, row.Hash)
-			return found
-		}
-	}
-	d.t.Fatalf("simtest: no failure matches %q in %d seeds; if the bug is fixed, call Run instead\n%v", pattern, d.opt.seeds, others)
-	return Failure{}
-}
-
-// logExpected replays an expected failure and logs its explanation.
-func (d *Driver) logExpected(f Failure, p faults.Plan, hash uint64) {
-	d.t.Helper()
-	m := d.rerun(p, hash)
-	if m == nil {
-		return
-	}
-	_, lines := d.narrate(m, story.More{NoReruns: true}, false)
-	d.t.Logf("failed as expected at seed %d (%s):\n%s", f.Seed, f.Strategy, strings.Join(lines, "\n"))
 }
 
 func (d *Driver) prepareSurvey() {
@@ -205,7 +150,7 @@ func (d *Driver) survey(ctx context.Context, opt options, visit func(strategy se
 	runs := uint64(0)
 	each := func(r *search.Row) error {
 		strategy, seed := plans.at(runs)
-		d.countRun(strategy, seed)
+		d.countRun(strategy, seed, r)
 		runs++
 		if !visit(strategy, seed, r) {
 			return search.ErrEnough
@@ -213,7 +158,8 @@ func (d *Driver) survey(ctx context.Context, opt options, visit func(strategy se
 		return nil
 	}
 
-	hunt := search.Hunt{Scenario: d.sc, Strategy: plans, Seeds: plans.runsOf(opt.seeds), Jobs: runtime.GOMAXPROCS(0), Each: each}
+	hunt := d.newHunt(plans)
+	hunt.Seeds, hunt.Each = plans.runsOf(opt.seeds), each
 	d.guard(func() error {
 		if _, err := hunt.Run(ctx); !errors.Is(err, search.ErrEnough) && ctx.Err() == nil {
 			return err
