@@ -117,3 +117,18 @@ func TestTraceHasTheWordsOfTheShell(t *testing.T) {
 	_, afterFirst, _ := strings.Cut(string(text), "\n")
 	require.True(t, strings.HasSuffix(listed, afterFirst))
 }
+
+// A shrunk plan often has only the operations that follow the faults.
+func TestInjectKeepsThePastAfterTheFaults(t *testing.T) {
+	withPlan(t, "tornpage plan 1\n# expect: condition broken\nscenario local/register ops=2 after=1 clients=2 only=none\nseed 7\n")
+	stdout, stderr, prompts := typeInShell(t, "mine.plan", "goto 100", "inject for 5ms power-off db-m", "n", "state")
+	require.Equal(t, prompts[1], prompts[2])
+	require.Contains(t, stdout, "active faults: power-off db-m")
+	require.NotContains(t, stderr, "goes back")
+	require.Contains(t, stderr, "leaves out the Go test's own condition")
+
+	stdout, stderr = expectExit(t, app.ExitUnknown, "replay mine.plan")
+	require.NotContains(t, stdout, "FIXED")
+	require.Contains(t, stderr, "was not checked")
+	expectExit(t, app.ExitUsage, "replay mine.plan --until 5 --trace events")
+}

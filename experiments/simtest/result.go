@@ -17,7 +17,8 @@ type Result struct {
 
 	Commits int // writing transactions that were acknowledged
 	Reads   int // operations that were answered and changed nothing
-	Failed  int // operations that were rolled back, or whose outcome the client does not know
+	Aborted int // operations that had no effect, including those that a workload rolls back on purpose
+	Unknown int // operations whose outcome the client does not know, as after a timeout
 
 	// MedianCommit and SlowestCommit are latencies of the acknowledged writing transactions.
 	MedianCommit, SlowestCommit time.Duration
@@ -54,8 +55,10 @@ func resultOf(m *run.Traced) Result {
 			latencies = append(latencies, op.End-op.Start)
 		case op.Outcome == checkers.Committed:
 			r.Reads++
+		case op.Outcome == checkers.Aborted:
+			r.Aborted++
 		default:
-			r.Failed++
+			r.Unknown++
 		}
 	}
 	if r.Commits = len(latencies); r.Commits > 0 {

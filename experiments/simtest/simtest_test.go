@@ -136,6 +136,7 @@ func TestManual(t *testing.T) {
 
 	// The saved plan fails until the test's setting changes or goes.
 	builtin(t, "seeds=1 shrink=0", "local/register", noImages, powerCut).requireFailure(t, "this is a saved failure")
+	builtin(t, "seeds=1 shrink=0", "local/register", noImages, simtest.Set("disk.sector", "8192"), powerCut).requireFailure(t, "broken")
 	builtin(t, "seeds=1", "local/register", simtest.Set("fpw", "on"), powerCut).requirePass(t, "0 of 20 now")
 	builtin(t, "seeds=1 nearby=0", "local/register", powerCut).requirePass(t, "seeds 1 to 1")
 }
@@ -227,7 +228,7 @@ func TestResult(t *testing.T) {
 
 	builtin(t, "seed=3", "local/register", simtest.Set("ops", "200"), simtest.Faults("at 100ms for 300ms pause db"), keep).requirePass(t, "")
 	assert.EqualValues(t, 3, r.Seed)
-	assert.GreaterOrEqual(t, r.Commits+r.Reads+r.Failed, 200)
+	assert.GreaterOrEqual(t, r.Commits+r.Reads+r.Aborted+r.Unknown, 200)
 	assert.InDelta(t, 300*time.Millisecond, r.LongestStall, float64(50*time.Millisecond))
 	assert.Less(t, r.MedianCommit, 5*time.Millisecond)
 	assert.Positive(t, r.FullPageImages)

@@ -15,7 +15,7 @@ import (
 // Harness returns the scenario as the packages of the harness take it.
 func (s Scenario) Harness() run.Scenario {
 	catalog := s.catalog
-	sc := run.Scenario{Name: s.Name, Budget: s.Budget, Set: s.Set, Normalize: catalog.Normalize, Demands: demandsOf, CheckMarks: s.CheckMarks}
+	sc := run.Scenario{Name: s.Name, Budget: s.Budget, Set: s.Set, Normalize: catalog.Normalize, Demands: demandsOf, CheckMarks: s.CheckMarks, Warnings: s.Warnings}
 	sc.Start = func(p faults.Plan, opt run.Options) (*run.Run, error) {
 		x, err := s.start(p, opt)
 		if err != nil {

@@ -119,11 +119,12 @@ func (s Step) delays() bool {
 	return !isClock
 }
 
-// FaultsAt returns the lasting faults that act after an event, as a plan writes them. It leaves out kills and power cuts.
+// FaultsAt returns the lasting faults that act after an event, as a plan writes them. It leaves out crashes that no step ends.
 func (r *Record) FaultsAt(event uint64) (active []string) {
 	for _, s := range r.Steps {
 		hasEnded := s.EndEvent != 0 && uint64(s.EndEvent) <= event
-		if uint64(s.Event) <= event && !hasEnded && faults.Lasting(s.Action) && !faults.Describe(s.Action).Crashes {
+		lasts := faults.Lasting(s.Action) && (s.EndEvent != 0 || !faults.Describe(s.Action).Crashes)
+		if uint64(s.Event) <= event && !hasEnded && lasts {
 			active = append(active, s.Action.String())
 		}
 	}

@@ -23,6 +23,8 @@ type Scenario struct {
 	Demands func(faults.Plan) []Demand
 	// CheckMarks, if set, returns an error if a step waits for a mark that the system does not declare.
 	CheckMarks func(faults.Plan) error
+	// Warnings, if set, describes the settings of a plan that have no effect on it.
+	Warnings func(faults.Plan) []string
 	// Condition, if set, judges each traced run once more. Its error breaks ConditionCheck.
 	Condition func(*Traced) error
 

@@ -83,13 +83,12 @@ func (n Nearby) search(ctx context.Context, m *run.Traced, check string, enough 
 	}
 
 	strategy, seen := nearby{saved: m.Plan, generalize: n.Generalize}, map[uint64]bool{m.Hash: true}
-	var attempts, events uint64
+	var events uint64
 	each := func(r *Row) error {
-		attempts++
 		events += r.Events
 
 		// Shifting a fault may change nothing. Such a run is no further evidence.
-		p := strategy.Plan(n.Scenario, attempts)
+		p := r.Ran()
 		if p.Seed != m.Plan.Seed || !seen[r.Hash] {
 			seen[r.Hash] = true
 			result.Runs++

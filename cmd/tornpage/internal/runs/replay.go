@@ -17,7 +17,6 @@ import (
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
-	"tornpage/internal/program"
 )
 
 // replayFlags are the flags of replay.
@@ -59,6 +58,9 @@ faults, WAL positions, torn pages and messages in flight.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.until.check(); err != nil {
 				return err
+			}
+			if f.until.event > 0 && f.watch.any() {
+				return app.Usage(errors.New("--trace, --log, --load and --html cover the whole run"), "leave out --until and --shell")
 			}
 			g, err := app.Interruptible(c.Context(), func() (*given, error) { return readGiven(args[0]) })
 			if err != nil {
@@ -118,10 +120,6 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	if r.expected, said, err = run.ExpectedOf(g.plan); err != nil {
 		return app.Usage(fmt.Errorf("%s: %w", g.file, err), "fix or remove the comment")
 	}
-	if r.expected.Check == run.ConditionCheck {
-		return app.Unknown(fmt.Errorf("%s broke a Go test's own condition, which only that test can check", g.file),
-			"run the test with -tornpage.plan, or see what happens with: "+program.Command()+" run "+app.QuoteFile(g.file))
-	}
 	if _, err := preflight(a, sc, g.plan, 1); err != nil {
 		return err
 	}
@@ -133,7 +131,8 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	} else if err != nil {
 		return err
 	}
-	if said {
+	hasCondition := r.expected.Check == run.ConditionCheck
+	if said && !hasCondition {
 		r.answer = r.expected.Judge(r.m)
 	}
 	code := app.CodeOf(r.m.Worst().Result)
@@ -151,6 +150,9 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	}
 	if err := w.writeReport(ctx, a, sc, r.simulation, g.again()); err != nil {
 		return err
+	}
+	if hasCondition {
+		return app.Unknown(fmt.Errorf("%s broke a Go test's own condition, which was not checked", g.file), "give it to that test with -tornpage.plan")
 	}
 	afterReplay(a, r, w)
 	return app.Ended(code)

@@ -58,6 +58,8 @@ type view struct {
 	g  *given
 	sc experiments.Scenario
 	*moment.Replay
+
+	hasCondition bool // the file's failure is that of a Go test's own condition
 }
 
 // until runs up to an event and shows how things stand there.
@@ -78,7 +80,8 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 		return err
 	}
 
-	v := &view{a, g, sc, replay}
+	expected, _, _ := run.ExpectedOf(g.plan) // a plan written by hand may have any comment
+	v := &view{a, g, sc, replay, expected.Check == run.ConditionCheck}
 	if err := v.show(v.At(u.event), q); err != nil {
 		return err
 	} else if u.shell {

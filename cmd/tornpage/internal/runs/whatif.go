@@ -20,15 +20,28 @@ import (
 func (v *view) inject(ctx context.Context, here uint64, step string) (uint64, error) {
 	if step == "" {
 		return here, errors.New("inject: expected a step, such as: inject for 50ms power-off db-m")
-	} else if !strings.HasPrefix(step, "at ") && !strings.HasPrefix(step, "after ") {
-		step = fmt.Sprintf("at %dns %s", v.Events[here-1].At+1, step)
 	}
 
-	p, err := run.AddSteps(v.Run.Without(v.Run.Plan), step)
+	base, hasTrigger := v.Run.Without(v.Run.Plan), strings.HasPrefix(step, "at ") || strings.HasPrefix(step, "after ")
+	line := step
+	if !hasTrigger {
+		line = fmt.Sprintf("at %dns %s", v.Events[here-1].At+1, step)
+	}
+	p, err := run.AddSteps(base, line)
 	if err != nil {
 		return here, fmt.Errorf("inject: %w", err)
 	}
-	return v.rerun(ctx, here, p)
+
+	// Clients begin their last operations when the faults end, so a step that postpones that end can change
+	// the past. A step at an event fixes no end, and leaves it to the horizon.
+	plans := []faults.Plan{p}
+	if end, isFixed := base.QuietAt(); isFixed && !hasTrigger {
+		base.Params = faults.WithValues(base.Params, faults.KV{Key: "horizon", Value: faults.FormatDuration(end)})
+		if p, err := run.AddSteps(base, fmt.Sprintf("after event %d %s", here, step)); err == nil {
+			plans = append(plans, p)
+		}
+	}
+	return v.rerun(ctx, here, plans...)
 }
 
 // drop removes the step with a number, or the only one that contains a text.
@@ -48,28 +61,22 @@ func (v *view) drop(ctx context.Context, here uint64, which string) (uint64, err
 	return v.rerun(ctx, here, v.Run.Without(v.Run.Plan, matches[0]))
 }
 
-// rerun replaces the run with that of a changed plan, and prints its verdict. It returns
-// the event to go on from, which is an earlier one if the change has affected the past.
-func (v *view) rerun(ctx context.Context, here uint64, p faults.Plan) (uint64, error) {
-	if err := v.sc.CheckPlan(p); err != nil {
-		return here, err
-	}
-	changed, err := moment.Record(ctx, v.sc, p)
-	if err == nil && isRelaxed(changed.Run) && !isRelaxed(v.Run) { // a longer plan must keep its servers
-		p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.StressKey, Value: "on"})
-		changed, err = moment.Record(ctx, v.sc, p)
-	}
-	if err != nil {
-		return here, err
-	}
-
-	// Sentences may differ where events do not: they have the numbers of steps, and say which messages never arrive.
+// rerun replaces the run with that of the changed plan which keeps most of the past, and prints its verdict.
+// It returns the event to go on from, which is an earlier one if the change has affected the past.
+func (v *view) rerun(ctx context.Context, here uint64, plans ...faults.Plan) (uint64, error) {
+	var changed *moment.Replay
 	shared := uint64(0)
-	for _, e := range changed.Events[:min(here, changed.Run.Events)] {
-		if old := v.Events[shared]; e.At != old.At || e.Kind != old.Kind || e.Process != old.Process || e.Peer != old.Peer {
+	for _, p := range plans {
+		next, err := v.record(ctx, p)
+		if err != nil {
+			return here, err
+		}
+		if same := v.sharedEvents(next, here); changed == nil || same > shared {
+			changed, shared = next, same
+		}
+		if shared == here {
 			break
 		}
-		shared++
 	}
 
 	v.Replay = changed
@@ -78,10 +85,38 @@ func (v *view) rerun(ctx context.Context, here uint64, p faults.Plan) (uint64, e
 		return here, err
 	}
 
+	if v.hasCondition {
+		v.a.Warn("that verdict leaves out the Go test's own condition; to check it, save the plan and give it to the test with -tornpage.plan")
+	}
 	if shared < here {
 		v.a.Warn("the changed plan's run differs from event %d on, so the shell goes back there", shared+1)
 	}
 	return max(shared, 1), nil
+}
+
+// record runs a changed plan.
+func (v *view) record(ctx context.Context, p faults.Plan) (*moment.Replay, error) {
+	if err := v.sc.CheckPlan(p); err != nil {
+		return nil, err
+	}
+	changed, err := moment.Record(ctx, v.sc, p)
+	if err == nil && isRelaxed(changed.Run) && !isRelaxed(v.Run) { // a longer plan must keep its servers
+		p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.StressKey, Value: "on"})
+		return moment.Record(ctx, v.sc, p)
+	}
+	return changed, err
+}
+
+// sharedEvents counts the events up to here that another run has too.
+func (v *view) sharedEvents(other *moment.Replay, here uint64) (shared uint64) {
+	// Sentences may differ where events do not: they have the numbers of steps, and say which messages never arrive.
+	for _, e := range other.Events[:min(here, other.Run.Events)] {
+		if old := v.Events[shared]; e.At != old.At || e.Kind != old.Kind || e.Process != old.Process || e.Peer != old.Peer {
+			break
+		}
+		shared++
+	}
+	return shared
 }
 
 // isRelaxed reports whether a run has the setting stress=off, because its plan says or implies so.

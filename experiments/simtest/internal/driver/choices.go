@@ -40,6 +40,9 @@ func RunDesign[Option ~func(*Choices)](t testing.TB, cfg Config, options []Optio
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
+	for _, warning := range d.sc.Warnings(written) {
+		Notify(t, "warning: "+warning)
+	}
 	d.prepare()
 	if cfg.HasSteps {
 		d.useSteps(search.Reseeded{Written: written}, func(p faults.Plan) faults.Plan { return p.WithSteps(written.Steps) })

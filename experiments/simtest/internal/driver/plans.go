@@ -32,9 +32,13 @@ func (d *Driver) kept() bool {
 		d.t.Fatalf("simtest: %v", err)
 	}
 	for _, file := range files {
-		if !d.replay(file, run.Options{}) {
-			return false
+		if d.replay(file, run.Options{}) {
+			continue
 		}
+		if d.steps != nil {
+			d.t.Errorf("this is a saved failure, which keeps its own faults; if the test has other ones now, delete %s", file)
+		}
+		return false
 	}
 	if len(files) > 0 && !d.lostStatement {
 		d.t.Logf("kept plans, all green now: %d", len(files))
@@ -161,9 +165,6 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 	}
 
 	d.explain(failedRun{Traced: m, file: file})
-	if d.opt.plan == "" && d.steps != nil {
-		d.t.Logf("this is a saved failure, which keeps its own faults; if the test has other ones now, delete %s", file)
-	}
 	if d.opt.plan == "" && d.unknownFailure(outcome{p, m.Worst(), m.Hash}) == nil {
 		d.t.Logf("this failure is known, but a saved plan is never excused; move %s out of its folder until the bug is fixed", file)
 	}

@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/gocmd"
 	"tornpage/sim"
 )
@@ -236,8 +237,12 @@ func (d *Driver) seeds() {
 	case !d.stepsTookEffect(first.Seeds):
 	case d.passedRuns == 0:
 		d.t.Errorf("all %d runs ended in known failures, so nothing else was tested", d.knownFailures)
-	case first.Untested() && slices.Contains(first.Missed, sim.MarkIOUnprotected):
-		d.t.Errorf("%d seeds wrote pages that a crash could tear beyond repair, but tore none: add a power cut, or run more seeds", first.Seeds)
+	case slices.Contains(first.Missed, sim.MarkIOUnprotected) && d.opt.chosen && first.Seeds == 1:
+		Notify(d.t, fmt.Sprintf("seed %d passes; warning: it wrote pages that a crash could tear beyond repair, and none was torn", d.opt.first))
+		d.showFirstSeed(opt.strategies[0])
+	case slices.Contains(first.Missed, sim.MarkIOUnprotected):
+		d.t.Errorf("in %s, the server wrote pages that a kill or a power cut could tear beyond repair, and none was torn; "+
+			"run more seeds or more crashes, or rule tears out with both disk.sector=8192 and kill.torn-writes=off", format.Plural(first.Seeds, "seed"))
 	case first.Untested():
 		d.t.Errorf("%d seeds never reached %s: what they are for was not tested", first.Seeds, strings.Join(first.Missed, ", "))
 	default:
