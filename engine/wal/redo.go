@@ -16,7 +16,7 @@ type RedoFunc func(r *Record, block int, p *page.Page) error
 // has a delta. A value, so that each user composes its own:
 //
 //	redo := wal.StandardRedo()
-//	redo[wal.RmgrBtree] = btree.Redo
+//	redo[wal.RmgrBtree] = myBtreeRedo
 type Redo [Rmgrs]RedoFunc
 
 // StandardRedo replays XLOG, Transaction, CLOG, Heap, Heap2, Btree and
