@@ -82,6 +82,8 @@ type Evidence struct {
 	LostWrite bool `json:"lost,omitempty"`
 	// Excused counts the anomalies that a passing check has accepted, because the contract allows them.
 	Excused int `json:"excused,omitempty"`
+	// HasException says that a passing check's message begins with what the design's promise has excused.
+	HasException bool `json:"exception,omitempty"`
 	// Malformed says that the check is undecided because no run can have produced the history.
 	Malformed bool `json:"malformed,omitempty"`
 	// TimedOut says that nothing wrong was seen, but that storage or a replica took too long after the faults.

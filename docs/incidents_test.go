@@ -34,7 +34,7 @@ const becauseOf = `[^"]*? because of "[^"]+"((,| and) "[^"]+")*`
 const commitStall = `Commits stalled (for|\d+ times)` + becauseOf
 
 // cause matches the line of a failure report.
-const cause = `(?P<quoted>cause: .*?) (note|expected|timeline)\b`
+const cause = `(?P<quoted>cause: .*?) (unsafe|note|expected|also|timeline)\b`
 
 var incidents = []incident{{
 	name: "async-failover", exitCode: 1,
@@ -48,7 +48,7 @@ var incidents = []incident{{
 	results:  []string{`\d+ writes? timed out`, `durable-failover: held`},
 }, {
 	name: "torn-by-kill", exitCode: 1,
-	symptoms: []string{`db fails to start: checksum mismatch in page \d+`, `torn by the kill at \S+ and not repaired`, cause},
+	symptoms: []string{`db fails to start: checksum mismatch in page \d+`, `Its write to \S+ ends in the middle of page \d+`, cause},
 	variant:  "fpw=on",
 	results:  []string{`torn by the kill at \S+ and restored from its image in the WAL`},
 }, {
@@ -80,7 +80,7 @@ var incidents = []incident{{
 	name:     "lost-arbitrator",
 	symptoms: []string{`exactly half of the nodes survive, and the arbitrator did not answer`, commitStall, `\d+ acknowledged commits \([^)]*\) were lost in a recovery`},
 	variant:  "ndb.mgm-nodes=2",
-	results:  []string{`The other servers took over from d1`},
+	results:  []string{`The other servers acknowledged a write without d1`},
 }, {
 	name: "stale-cache", exitCode: 1,
 	symptoms: []string{`Stale read of key \d+ through proxy1: [^.]+`, cause},

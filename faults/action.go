@@ -45,8 +45,8 @@ func formatAction(a Action) string {
 	return strings.Join(words, " ")
 }
 
-// oneWay splits an action on both directions of a link into two. It returns any other action alone.
-func oneWay(a Action) []Action {
+// OneWay splits an action on both directions of a link into two. It returns any other action alone.
+func OneWay(a Action) []Action {
 	if link, ok := targetOf(a).(linkTarget); !ok || !link.ends.Both {
 		return []Action{a}
 	}

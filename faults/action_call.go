@@ -51,13 +51,8 @@ var callDescriptor = &descriptor[Call]{
 	set:     func(w World, c Call, _ bool) { w.Apply(c, c.Faults != CallFaults{}) },
 	traits:  faultinfo.Traits{Hinders: true, AffectsOneCall: true},
 	endless: "the call of %s may wait for ever",
-	wording: func(c Call, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Text: "The calls of " + c.Host + " return to normal.", Lane: c.Host, Harm: faultinfo.Disruption}
-		if active {
-			w.Text = fmt.Sprintf("In %s, %s.", c.Host, strings.Join(callWords(c.Faults), ", and "))
-			w.Brief = strings.TrimPrefix(c.String(), "call "+c.Host+" ")
-		}
-		return w
+	sentence: func(c Call) string {
+		return fmt.Sprintf("In %s, %s.", c.Host, strings.Join(callWords(c.Faults), ", and "))
 	},
 }
 

@@ -3,8 +3,6 @@ package faults
 import (
 	"fmt"
 	"time"
-
-	"tornpage/internal/faultinfo"
 )
 
 // Clock falsifies the wall clock of a host or of a machine's hosts. Monotonic
@@ -17,8 +15,8 @@ type Clock struct {
 
 var clockDescriptor = &descriptor[Clock]{
 	kinds: []kindDescriptor{
-		{kind: KindSkew, name: "skew", phrase: "a wrong clock on", tolerated: true},
-		{kind: KindDrift, name: "drift", phrase: "a drifting clock on", tolerated: true},
+		{kind: KindSkew, name: "skew", tolerated: true},
+		{kind: KindDrift, name: "drift", tolerated: true},
 	},
 	verb:   "clock",
 	target: func(c *Clock) target { return nameTarget{hostOrMachineName, &c.Name} },
@@ -31,13 +29,8 @@ var clockDescriptor = &descriptor[Clock]{
 	lasting: true,
 	set:     func(w World, c Clock, _ bool) { w.SetClock(c.Name, c.Skew, c.Drift) },
 	endless: "the clock of %s is never corrected",
-	wording: func(c Clock, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Text: "The wall clock of " + c.Name + " is correct again.", Harm: faultinfo.Slowness}
-		if active {
-			w.Text = fmt.Sprintf("The wall clock of %s is off by %v and gains %d ppm.", c.Name, c.Skew, c.Drift)
-			w.Brief = fmt.Sprintf("%v off, %d ppm", c.Skew, c.Drift)
-		}
-		return w
+	sentence: func(c Clock) string {
+		return fmt.Sprintf("The wall clock of %s is off by %v and gains %d ppm.", c.Name, c.Skew, c.Drift)
 	},
 }
 

@@ -34,15 +34,15 @@ type DiskFaults struct {
 
 var diskDescriptor = &descriptor[Disk]{
 	kinds: []kindDescriptor{
-		{kind: KindLostWrite, name: "lost-write", phrase: "silently dropped writes on", counters: []string{"disk.lost-write"}, damages: true},
-		{kind: KindLostSync, name: "lost-sync", phrase: "ignored fsyncs on", counters: []string{"disk.lost-sync"}, damages: true},
-		{kind: KindEIORead, name: "eio-read", phrase: "read errors on", counters: []string{"disk.eio-read"}, tolerated: true},
-		{kind: KindEIOWrite, name: "eio-write", phrase: "write errors on", counters: []string{"disk.eio-write"}, tolerated: true},
-		{kind: KindMisdirectRead, name: "misdirect-read", phrase: "misdirected reads on", counters: []string{"disk.misdirect-read"}},
-		{kind: KindMisdirectWrite, name: "misdirect-write", phrase: "misdirected writes on", counters: []string{"disk.misdirect-write"}, damages: true},
-		{kind: KindFull, name: "full", phrase: "a lack of space on", counters: []string{"disk.full"}, tolerated: true},
-		{kind: KindStall, name: "stall", phrase: "stalled I/O on", counters: []string{"disk.stall"}, tolerated: true},
-		{kind: KindSlowDisk, name: "slow-disk", phrase: "slow I/O on", counters: []string{"disk.slow"}, tolerated: true},
+		{kind: KindLostWrite, name: "lost-write", counters: []string{"disk.lost-write"}, damages: true},
+		{kind: KindLostSync, name: "lost-sync", counters: []string{"disk.lost-sync"}, damages: true},
+		{kind: KindEIORead, name: "eio-read", counters: []string{"disk.eio-read"}, tolerated: true},
+		{kind: KindEIOWrite, name: "eio-write", counters: []string{"disk.eio-write"}, tolerated: true},
+		{kind: KindMisdirectRead, name: "misdirect-read", counters: []string{"disk.misdirect-read"}},
+		{kind: KindMisdirectWrite, name: "misdirect-write", counters: []string{"disk.misdirect-write"}, damages: true},
+		{kind: KindFull, name: "full", counters: []string{"disk.full"}, tolerated: true},
+		{kind: KindStall, name: "stall", counters: []string{"disk.stall"}, tolerated: true},
+		{kind: KindSlowDisk, name: "slow-disk", counters: []string{"disk.slow"}, tolerated: true},
 	},
 	verb:   "disk",
 	target: func(d *Disk) target { return diskTarget{name: &d.Disk} },
@@ -64,56 +64,34 @@ var diskDescriptor = &descriptor[Disk]{
 	set:     func(w World, d Disk, _ bool) { w.SetDisk(d.Disk, d.Faults) },
 	traits:  faultinfo.Traits{Hinders: true, FailsDiskCalls: true},
 	endless: "disk %s never recovers",
-	wording: func(d Disk, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Lane: d.Disk.String(), Harm: faultinfo.DataLoss}
-		if !active {
-			w.Text = fmt.Sprintf("Disk %v returns to normal.", d.Disk)
-			w.Plural = "Disks TARGETS return to normal."
-			return w
-		}
-
-		if f := d.Faults; f.Slow > 1 || f.Stall || f.Full || f.SyncDelay > 0 {
-			w.Harm = faultinfo.Slowness
-		}
-		words, brief := diskWords(d.Faults)
-		w.Text = fmt.Sprintf("Disk %v %s.", d.Disk, strings.Join(words, ", and "))
-		w.Plural = "Each of the disks TARGETS " + strings.Join(words, ", and ") + "."
-		w.Brief = strings.Join(brief, ", ")
-		return w
+	sentence: func(d Disk) string {
+		return fmt.Sprintf("Disk %v %s.", d.Disk, strings.Join(diskWords(d.Faults), ", and "))
 	},
 }
 
-// diskWords says what a disk does wrong, at length and in brief.
-func diskWords(f DiskFaults) (words, brief []string) {
-	rate := func(r Rate, short, all, some string) {
-		switch {
-		case r == 0:
-			return
-		case r >= Million:
-			words = append(words, all)
-		default:
-			words = append(words, fmt.Sprintf(some, r))
-			short += ", " + r.String()
-		}
-		brief = append(brief, short)
-	}
-	rate(f.LostSync, "ignores syncs", "starts acknowledging every fsync without persisting anything", "starts ignoring %s of fsyncs while reporting success")
-	rate(f.LostWrite, "loses writes", "starts dropping every write while reporting success", "starts dropping %s of writes while reporting success")
-	rate(f.EIORead, "reads fail", "fails every read", "fails %s of all reads")
-	rate(f.EIOWrite, "writes fail", "fails every write", "fails %s of all writes")
-	rate(f.MisdirectRead, "misdirects reads", "returns the wrong sector for every read", "returns the wrong sector for %s of reads")
-	rate(f.MisdirectWrite, "misdirects writes", "sends every write to the wrong sector", "sends %s of writes to the wrong sector")
-	add := func(is bool, text, short string) {
+// diskWords says what a disk does wrong.
+func diskWords(f DiskFaults) (words []string) {
+	add := func(is bool, text string) {
 		if is {
-			words, brief = append(words, text), append(brief, short)
+			words = append(words, text)
 		}
 	}
-	add(f.Full, "is full", "full")
-	add(f.Stall, "stalls", "stalls")
-	slow := fmt.Sprintf("%d times slower", f.Slow)
-	add(f.Slow > 1, "becomes "+slow, slow)
-	add(f.SyncDelay > 0, fmt.Sprintf("delays each new sync by %v", f.SyncDelay), "delays syncs")
-	return words, brief
+	rate := func(r Rate, all, some string) {
+		add(r >= Million, all)
+		add(0 < r && r < Million, fmt.Sprintf(some, r))
+	}
+
+	rate(f.LostSync, "starts acknowledging every fsync without persisting anything", "starts ignoring %s of fsyncs while reporting success")
+	rate(f.LostWrite, "starts dropping every write while reporting success", "starts dropping %s of writes while reporting success")
+	rate(f.EIORead, "fails every read", "fails %s of all reads")
+	rate(f.EIOWrite, "fails every write", "fails %s of all writes")
+	rate(f.MisdirectRead, "returns the wrong sector for every read", "returns the wrong sector for %s of reads")
+	rate(f.MisdirectWrite, "sends every write to the wrong sector", "sends %s of writes to the wrong sector")
+	add(f.Full, "is full")
+	add(f.Stall, "stalls")
+	add(f.Slow > 1, fmt.Sprintf("becomes %d times slower", f.Slow))
+	add(f.SyncDelay > 0, fmt.Sprintf("delays each new sync by %v", f.SyncDelay))
+	return words
 }
 
 // Kinds implements Action.
@@ -133,7 +111,7 @@ type FailSync struct {
 
 var failSyncDescriptor = &descriptor[FailSync]{
 	kinds: []kindDescriptor{
-		{kind: KindFailSync, name: "fail-sync", phrase: "a failed fsync on", counters: []string{"disk.fail-sync"}, tolerated: true, damages: true},
+		{kind: KindFailSync, name: "fail-sync", counters: []string{"disk.fail-sync"}, tolerated: true, damages: true},
 	},
 	verb:   "disk",
 	target: func(f *FailSync) target { return diskTarget{name: &f.Disk} },
@@ -143,10 +121,9 @@ var failSyncDescriptor = &descriptor[FailSync]{
 	start:  func(in *Injector, f FailSync) { in.world.FailSync(f.Disk, f.Count) },
 	cancel: func(w World, f FailSync) { w.FailSync(f.Disk, 0) },
 	traits: faultinfo.Traits{FailsDiskCalls: true},
-	wording: func(f FailSync, _ bool) faultinfo.Wording {
+	sentence: func(f FailSync) string {
 		syncs := strings.TrimPrefix(format.Plural(int64(f.Count), "sync"), "1 ")
-		text := fmt.Sprintf("The next %s on disk %v will fail and drop the dirty data.", syncs, f.Disk)
-		return faultinfo.Wording{Text: text, Lane: f.Disk.String(), Harm: faultinfo.DataLoss}
+		return fmt.Sprintf("The next %s on disk %v will fail and drop the dirty data.", syncs, f.Disk)
 	},
 }
 
@@ -165,16 +142,15 @@ type Rot struct {
 }
 
 var rotDescriptor = &descriptor[Rot]{
-	kinds:  []kindDescriptor{{kind: KindRot, name: "rot", phrase: "bit rot on", counters: []string{"disk.rot"}, damages: true}},
+	kinds:  []kindDescriptor{{kind: KindRot, name: "rot", counters: []string{"disk.rot"}, damages: true}},
 	verb:   "disk",
 	target: func(r *Rot) target { return diskTarget{name: &r.Disk} },
 	fields: func(r *Rot) []field {
 		return []field{{key: "rot", count: &r.Sectors, unit: "sectors", usualMax: 100, required: true}}
 	},
 	start: func(in *Injector, r Rot) { in.world.Rot(r.Disk, r.Sectors) },
-	wording: func(r Rot, _ bool) faultinfo.Wording {
-		text := fmt.Sprintf("Bit rot corrupts %s on disk %v.", format.Plural(int64(r.Sectors), "sector"), r.Disk)
-		return faultinfo.Wording{Text: text, Lane: r.Disk.String(), Harm: faultinfo.DataLoss}
+	sentence: func(r Rot) string {
+		return fmt.Sprintf("Bit rot corrupts %s on disk %v.", format.Plural(int64(r.Sectors), "sector"), r.Disk)
 	},
 	draw: func(d *drawer, r *Rot) { r.Sectors = 1 << d.N(2*d.level+1) }, // up to 64 sectors
 }
@@ -191,19 +167,12 @@ func (Rot) descriptor() actionType { return rotDescriptor }
 type Lose struct{ Disk DiskName }
 
 var loseDescriptor = &descriptor[Lose]{
-	kinds:  []kindDescriptor{{kind: KindLose, name: "lose", phrase: "the loss of", counters: []string{"disk.lost"}, damages: true}},
-	verb:   "disk",
-	target: func(l *Lose) target { return diskTarget{name: &l.Disk} },
-	fields: func(*Lose) []field { return []field{{key: "lose", required: true}} },
-	start:  func(in *Injector, l Lose) { in.world.Lose(l.Disk) },
-	wording: func(l Lose, _ bool) faultinfo.Wording {
-		return faultinfo.Wording{
-			Text:   fmt.Sprintf("Disk %v is lost and replaced by an empty one.", l.Disk),
-			Plural: "Disks TARGETS are lost and replaced by empty ones.",
-			Lane:   l.Disk.String(),
-			Harm:   faultinfo.DataLoss,
-		}
-	},
+	kinds:    []kindDescriptor{{kind: KindLose, name: "lose", counters: []string{"disk.lost"}, damages: true}},
+	verb:     "disk",
+	target:   func(l *Lose) target { return diskTarget{name: &l.Disk} },
+	fields:   func(*Lose) []field { return []field{{key: "lose", required: true}} },
+	start:    func(in *Injector, l Lose) { in.world.Lose(l.Disk) },
+	sentence: func(l Lose) string { return fmt.Sprintf("Disk %v is lost and replaced by an empty one.", l.Disk) },
 }
 
 // Kinds implements Action.

@@ -15,26 +15,16 @@ type Cut struct{ Ends Ends }
 
 var cutDescriptor = &descriptor[Cut]{
 	kinds: []kindDescriptor{
-		{kind: KindCut, name: "cut", phrase: "a partition of", counters: []string{"net.held", "net.lost"}, tolerated: true},
+		{kind: KindCut, name: "cut", counters: []string{"net.held", "net.lost"}, tolerated: true},
 	},
-	verb:    "cut",
-	target:  func(c *Cut) target { return linkTarget{&c.Ends} },
-	lasting: true,
-	set:     func(w World, c Cut, active bool) { w.SetCut(c.Ends.From, c.Ends.To, active) },
-	cure:    func(c Cut) Action { return Heal(c) },
-	traits:  faultinfo.Traits{Hinders: true, BreaksConnections: true},
-	endless: "%s is never healed",
-	wording: func(c Cut, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Brief: "partitioned", Lane: c.Ends.To.Name, Harm: faultinfo.Disruption}
-		if active {
-			w.Text = fmt.Sprintf("A partition blocks messages from %v to %v.", c.Ends.From, c.Ends.To)
-			w.Plural = "Partitions block messages TARGETS."
-		} else {
-			w.Text = fmt.Sprintf("The partition from %v to %v heals.", c.Ends.From, c.Ends.To)
-			w.Plural = "The partitions TARGETS heal."
-		}
-		return w
-	},
+	verb:     "cut",
+	target:   func(c *Cut) target { return linkTarget{&c.Ends} },
+	lasting:  true,
+	set:      func(w World, c Cut, active bool) { w.SetCut(c.Ends.From, c.Ends.To, active) },
+	cure:     func(c Cut) Action { return Heal(c) },
+	traits:   faultinfo.Traits{Hinders: true, BreaksConnections: true},
+	endless:  "%s is never healed",
+	sentence: func(c Cut) string { return fmt.Sprintf("A partition blocks the link %v.", c.Ends) },
 }
 
 // Kinds implements Action.
@@ -80,11 +70,11 @@ type LinkFaults struct {
 
 var linkDescriptor = &descriptor[Link]{
 	kinds: []kindDescriptor{
-		{kind: KindDrop, name: "drop", phrase: "lost messages on", counters: []string{"net.lost", "net.resent"}, tolerated: true},
-		{kind: KindDelay, name: "delay", phrase: "delayed messages on", tolerated: true},
-		{kind: KindDup, name: "dup", phrase: "duplicated messages on", counters: []string{"net.doubled"}, tolerated: true},
-		{kind: KindReorder, name: "reorder", phrase: "reordered messages on", counters: []string{"net.reordered"}, tolerated: true},
-		{kind: KindCorrupt, name: "corrupt", phrase: "corrupted messages on", counters: []string{"net.corrupted", "net.resent"}, tolerated: true},
+		{kind: KindDrop, name: "drop", counters: []string{"net.lost", "net.resent"}, tolerated: true},
+		{kind: KindDelay, name: "delay", tolerated: true},
+		{kind: KindDup, name: "dup", counters: []string{"net.doubled"}, tolerated: true},
+		{kind: KindReorder, name: "reorder", counters: []string{"net.reordered"}, tolerated: true},
+		{kind: KindCorrupt, name: "corrupt", counters: []string{"net.corrupted", "net.resent"}, tolerated: true},
 	},
 	verb:   "link",
 	target: func(l *Link) target { return linkTarget{&l.Ends} },
@@ -102,17 +92,8 @@ var linkDescriptor = &descriptor[Link]{
 	cure:    func(l Link) Action { return Heal{l.Ends} },
 	traits:  faultinfo.Traits{Hinders: true, BreaksConnections: true},
 	endless: "%s is never healed",
-	wording: func(l Link, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Lane: l.Ends.To.Name, Harm: faultinfo.Disruption}
-		if active {
-			w.Brief = strings.TrimPrefix(l.String(), "link "+l.Ends.String()+" ")
-			w.Text = fmt.Sprintf("The link from %v to %v degrades: %s.", l.Ends.From, l.Ends.To, w.Brief)
-			w.Plural = "The links TARGETS degrade: " + w.Brief + "."
-		} else {
-			w.Text = fmt.Sprintf("The link from %v to %v recovers.", l.Ends.From, l.Ends.To)
-			w.Plural = "The links TARGETS recover."
-		}
-		return w
+	sentence: func(l Link) string {
+		return fmt.Sprintf("The link %v degrades: %s.", l.Ends, strings.TrimPrefix(l.String(), "link "+l.Ends.String()+" "))
 	},
 }
 
@@ -132,7 +113,7 @@ type NIC struct {
 }
 
 var nicDescriptor = &descriptor[NIC]{
-	kinds:   []kindDescriptor{{kind: KindSlowNIC, name: "slow-nic", phrase: "a slow network card in", tolerated: true}},
+	kinds:   []kindDescriptor{{kind: KindSlowNIC, name: "slow-nic", tolerated: true}},
 	verb:    "nic",
 	target:  func(n *NIC) target { return nameTarget{machineName, &n.Machine} },
 	fields:  func(n *NIC) []field { return []field{{key: "slow", factor: &n.Slow, required: true}} },
@@ -140,13 +121,8 @@ var nicDescriptor = &descriptor[NIC]{
 	set:     func(w World, n NIC, _ bool) { w.SetNIC(n.Machine, max(1, n.Slow)) },
 	traits:  faultinfo.Traits{Hinders: true},
 	endless: "the network card of %s stays slow forever",
-	wording: func(n NIC, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Text: "The network card of " + n.Machine + " returns to normal speed.", Harm: faultinfo.Slowness}
-		if active {
-			w.Brief = fmt.Sprintf("%d times slower", n.Slow)
-			w.Text = fmt.Sprintf("The network card of %s becomes %s.", n.Machine, w.Brief)
-		}
-		return w
+	sentence: func(n NIC) string {
+		return fmt.Sprintf("The network card of %s becomes %d times slower.", n.Machine, n.Slow)
 	},
 	simpler: func(NIC, Names) []Action { return nil }, // the shrinker keeps the factor
 }

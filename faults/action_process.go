@@ -11,7 +11,7 @@ import (
 type Kill struct{ Host string }
 
 var killDescriptor = &descriptor[Kill]{
-	kinds:   []kindDescriptor{{kind: KindKill, name: "kill", phrase: "a kill of", tolerated: true}},
+	kinds:   []kindDescriptor{{kind: KindKill, name: "kill", tolerated: true}},
 	verb:    "kill",
 	target:  func(k *Kill) target { return nameTarget{hostName, &k.Host} },
 	lasting: true,
@@ -39,7 +39,7 @@ func (Kill) descriptor() actionType { return killDescriptor }
 type PowerOff struct{ Machine string }
 
 var powerOffDescriptor = &descriptor[PowerOff]{
-	kinds:   []kindDescriptor{{kind: KindPowerOff, name: "power-off", phrase: "a power failure of", tolerated: true}},
+	kinds:   []kindDescriptor{{kind: KindPowerOff, name: "power-off", tolerated: true}},
 	verb:    "power-off",
 	target:  func(p *PowerOff) target { return nameTarget{machineName, &p.Machine} },
 	lasting: true,
@@ -88,20 +88,14 @@ func (Boot) descriptor() actionType { return bootDescriptor }
 type Pause struct{ Host string }
 
 var pauseDescriptor = &descriptor[Pause]{
-	kinds:   []kindDescriptor{{kind: KindPause, name: "pause", phrase: "a pause of", tolerated: true}},
-	verb:    "pause",
-	target:  func(p *Pause) target { return nameTarget{hostName, &p.Host} },
-	lasting: true,
-	set:     func(w World, p Pause, active bool) { w.SetPaused(p.Host, active) },
-	traits:  faultinfo.Traits{Hinders: true},
-	endless: "%s is never resumed",
-	wording: func(p Pause, active bool) faultinfo.Wording {
-		w := faultinfo.Wording{Text: p.Host + " resumes.", Brief: "paused", Lane: p.Host, Harm: faultinfo.Disruption}
-		if active {
-			w.Text = p.Host + " is paused; messages to it are queued."
-		}
-		return w
-	},
+	kinds:    []kindDescriptor{{kind: KindPause, name: "pause", tolerated: true}},
+	verb:     "pause",
+	target:   func(p *Pause) target { return nameTarget{hostName, &p.Host} },
+	lasting:  true,
+	set:      func(w World, p Pause, active bool) { w.SetPaused(p.Host, active) },
+	traits:   faultinfo.Traits{Hinders: true},
+	endless:  "%s is never resumed",
+	sentence: func(p Pause) string { return p.Host + " is paused; messages to it are queued." },
 }
 
 // Kinds implements Action.
@@ -119,7 +113,7 @@ type Zone struct {
 }
 
 var zoneDownDescriptor = &descriptor[Zone]{
-	kinds:   []kindDescriptor{{kind: KindZoneDown, name: "zone-down", phrase: "an outage of zone"}},
+	kinds:   []kindDescriptor{{kind: KindZoneDown, name: "zone-down"}},
 	verb:    "zone",
 	target:  func(z *Zone) target { return nameTarget{zoneName, &z.Zone} },
 	fields:  func(*Zone) []field { return []field{{key: "down", required: true}} },

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"tornpage/internal/faultinfo"
 )
 
 // StatementDelay holds the next goroutine of an unmodified Go server that reaches a statement. An operating
@@ -24,10 +22,8 @@ var statementDelayDescriptor = &descriptor[StatementDelay]{
 	target: func(d *StatementDelay) target { return nameTarget{hostName, &d.Host} },
 	// The server learns of its delays when it starts, because it may be computing when the step fires.
 	simulate: func(w OnSim, d StatementDelay, _ bool) { w.NoteFault(d.String()) },
-	phrase:   "a delayed goroutine in",
-	wording: func(d StatementDelay, _ bool) faultinfo.Wording {
-		text := fmt.Sprintf("In %s, the next goroutine that reaches %s will wait for %v.", d.Host, d.Place, d.Length)
-		return faultinfo.Wording{Text: text, Lane: d.Host, Harm: faultinfo.Disruption}
+	sentence: func(d StatementDelay) string {
+		return fmt.Sprintf("In %s, the next goroutine that reaches %s will wait for %v.", d.Host, d.Place, d.Length)
 	},
 	parse: (*parser).statementDelay,
 	validate: func(d StatementDelay) error {

@@ -2,8 +2,6 @@ package faults
 
 import (
 	"errors"
-
-	"tornpage/internal/faultinfo"
 )
 
 // Cancel ends the waits of Host's commits for a synchronous standby, as pg_cancel_backend does.
@@ -17,10 +15,7 @@ var cancelDescriptor = &descriptor[Cancel]{
 	verb:     "cancel",
 	target:   func(c *Cancel) target { return nameTarget{hostName, &c.Host} },
 	simulate: func(OnSim, Cancel, bool) {}, // the run passes it to the design
-	phrase:   "a cancelled wait for the standby on",
-	wording: func(c Cancel, _ bool) faultinfo.Wording {
-		return faultinfo.Wording{Text: "On " + c.Host + ", the waits of commits for the standby are cancelled.", Lane: c.Host, Harm: faultinfo.Disruption}
-	},
+	sentence: func(c Cancel) string { return "On " + c.Host + ", the waits of commits for the standby are cancelled." },
 }
 
 // Kinds implements Action.

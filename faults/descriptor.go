@@ -41,12 +41,10 @@ type descriptor[A Action] struct {
 	cancel func(World, A)
 
 	traits faultinfo.Traits
-	// phrase names the action as the cause of a failure, if the kinds that it borrows do not.
-	phrase string
 	// endless says what a lasting action leaves behind if it is never undone. %s is the target.
 	endless string
-	// wording tells the action's start or end in a failure report.
-	wording func(a A, active bool) faultinfo.Wording
+	// sentence tells the action's start in a timeline.
+	sentence func(A) string
 
 	// The rest is for exceptions to what follows from target and fields.
 	parse    func(*parser) (Action, error) // replaces the parsing of all that follows the verb
@@ -195,7 +193,7 @@ func (d *descriptor[A]) cureOf(a Action) Action {
 
 func (d *descriptor[A]) describe(action Action) faultinfo.Action {
 	a := action.(A)
-	info := faultinfo.Action{Traits: d.traits, Target: d.targetOf(&a).describe(), Phrase: d.phrase}
+	info := faultinfo.Action{Traits: d.traits, Target: d.targetOf(&a).describe()}
 
 	if d.lasting {
 		info.Slot = d.verb + " " + info.Text
@@ -204,8 +202,8 @@ func (d *descriptor[A]) describe(action Action) faultinfo.Action {
 		}
 	}
 
-	if d.wording != nil {
-		info.Wording = func(active bool) faultinfo.Wording { return d.wording(a, active) }
+	if d.sentence != nil {
+		info.Sentence = func() string { return d.sentence(a) }
 	}
 	return info
 }

@@ -98,7 +98,6 @@ func TestKindsAreComplete(t *testing.T) {
 	texts := map[string]Kind{}
 	for _, k := range Kinds() {
 		require.NotEmpty(t, k.String(), "kind %d has no name", k)
-		require.NotEmpty(t, DescribeKind(k).Phrase, "%v has no phrase", k)
 
 		// Both generators make the kind, in a form that can be printed and parsed.
 		forms := Arbitrary(k, space.Names)
@@ -118,15 +117,12 @@ func TestKindsAreComplete(t *testing.T) {
 		if info.Crashes || k == KindZoneDown {
 			continue
 		}
-		require.NotNil(t, info.Wording, "%v has no wording", k)
-		start := info.Wording(true)
-		require.NotEmpty(t, start.Text, "%v has no wording", k)
-		require.NotZero(t, start.Harm, "%v has no harm", k)
-		require.NotContains(t, texts, start.Text, "%v has the wording of another kind", k)
-		texts[start.Text] = k
+		require.NotNil(t, info.Sentence, "%v has no wording", k)
+		start := info.Sentence()
+		require.NotEmpty(t, start, "%v has no wording", k)
+		require.NotContains(t, texts, start, "%v has the wording of another kind", k)
+		texts[start] = k
 		if Lasting(a) {
-			require.NotEmpty(t, start.Brief, "%v has no brief wording", k)
-			require.NotContains(t, []string{"", start.Text}, info.Wording(false).Text, "%v has no wording for its end", k)
 			require.Contains(t, a.descriptor().describeEndless(a), info.Text)
 		}
 	}

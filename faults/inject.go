@@ -161,7 +161,7 @@ func (in *Injector) start(i int) {
 	if s.For != 0 {
 		in.schedule(entry{due: in.world.Now() + s.For, step: i, ends: true})
 	}
-	for _, a := range oneWay(s.Action) {
+	for _, a := range OneWay(s.Action) {
 		if Lasting(a) {
 			in.active = append(in.active, effect{step: i, slot: Describe(a).Slot, action: a})
 		}

@@ -54,9 +54,7 @@ var descriptors = []actionType{
 type kindDescriptor struct {
 	kind Kind
 	// name also keys the swarm's draws, so that the order of the constants never changes a plan.
-	name string
-	// phrase and counters are those of faultinfo.Kind.
-	phrase   string
+	name     string
 	counters []string
 	// tolerated means that every storage claims to survive any number of such faults, if they end.
 	tolerated bool
@@ -82,7 +80,7 @@ func indexKinds() (index [numKinds]kindDescriptor) {
 // DescribeKind returns what tornpage's own runs and reports need to know about
 // one of Kinds. The type of the result is internal, and may change.
 func DescribeKind(k Kind) faultinfo.Kind {
-	return faultinfo.Kind{Phrase: kindDescriptors[k].phrase, Counters: kindDescriptors[k].counters}
+	return faultinfo.Kind{Counters: kindDescriptors[k].counters}
 }
 
 // String returns the kind's name, for example "lost-write".

@@ -3,8 +3,6 @@ package faults
 import (
 	"errors"
 	"fmt"
-
-	"tornpage/internal/faultinfo"
 )
 
 // Operator carries out an operator action on Host, such as a compaction or an upgrade.
@@ -18,9 +16,8 @@ var operatorDescriptor = &descriptor[Operator]{
 	verb:   "operator",
 	target: func(o *Operator) target { return nameTarget{hostName, &o.Host} },
 	start:  func(in *Injector, o Operator) { in.world.Apply(o, true) },
-	wording: func(o Operator, _ bool) faultinfo.Wording {
-		text := fmt.Sprintf("The operator action %s is requested for %s.", o.Name, o.Host)
-		return faultinfo.Wording{Text: text, Lane: o.Host, Harm: faultinfo.Disruption}
+	sentence: func(o Operator) string {
+		return fmt.Sprintf("The operator action %s is requested for %s.", o.Name, o.Host)
 	},
 	parse:    (*parser).operator,
 	validate: func(o Operator) error { return checkNoSlash("operator action", o.Name) },

@@ -123,7 +123,7 @@ func (d *descriptor[A]) simplify(a Action, n Names) (all []Action) {
 		return nil
 	}
 
-	if directions := oneWay(a); len(directions) == 2 {
+	if directions := OneWay(a); len(directions) == 2 {
 		all = directions
 	}
 

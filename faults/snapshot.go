@@ -1,9 +1,5 @@
 package faults
 
-import (
-	"tornpage/internal/faultinfo"
-)
-
 // Snapshot takes a crash-consistent snapshot of one disk of a machine, or of all its disks at the
 // same instant if Disk is empty. It is not a fault, so every budget allows it.
 type Snapshot struct{ Machine, Disk string }
@@ -16,12 +12,11 @@ var snapshotDescriptor = &descriptor[Snapshot]{
 	verb:   "snapshot",
 	target: func(s *Snapshot) target { return diskTarget{name: (*DiskName)(s), orMachine: true} },
 	start:  func(in *Injector, s Snapshot) { in.world.Apply(s, true) },
-	wording: func(s Snapshot, _ bool) faultinfo.Wording {
-		text := "A snapshot is taken of all disks of " + s.Machine + "."
+	sentence: func(s Snapshot) string {
 		if s.Disk != "" {
-			text = "A snapshot is taken of " + DiskName(s).String() + "."
+			return "A snapshot is taken of " + DiskName(s).String() + "."
 		}
-		return faultinfo.Wording{Text: text, Lane: s.Machine, Harm: faultinfo.DataLoss}
+		return "A snapshot is taken of all disks of " + s.Machine + "."
 	},
 }
 
@@ -35,17 +30,13 @@ func (Snapshot) descriptor() actionType { return snapshotDescriptor }
 
 var restoreDescriptor = &descriptor[Restore]{
 	borrows: []Kind{KindPowerOff, KindLostWrite}, // the writes since the snapshots are lost
-	phrase:  "a restore from snapshots of",
 	verb:    "restore",
 	target:  func(r *Restore) target { return nameTarget{machineName, &r.Machine} },
 	start: func(in *Injector, r Restore) {
 		in.drop(func(x effect) bool { return x.action == PowerOff(r) })
 		in.world.Apply(r, true)
 	},
-	wording: func(r Restore, _ bool) faultinfo.Wording {
-		text := "The disks of " + r.Machine + " go back to their snapshots."
-		return faultinfo.Wording{Text: text, Lane: r.Machine, Harm: faultinfo.DataLoss}
-	},
+	sentence: func(r Restore) string { return "The disks of " + r.Machine + " go back to their snapshots." },
 }
 
 // Kinds implements Action.

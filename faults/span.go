@@ -25,7 +25,7 @@ func spansOf(p Plan) []span {
 	for i, s := range p.Steps {
 		var directions []Action
 		if len(cures) > 0 { // generated plans have none, and splitting allocates
-			directions = oneWay(s.Action)
+			directions = OneWay(s.Action)
 		}
 		if len(directions) != 2 {
 			spans[i] = spanOf(s, i, cures, quiet)
@@ -101,7 +101,7 @@ func curesOf(p Plan) []cure {
 		if isFault := len(s.Action.descriptor().definedKinds()) > 0; isFault || s.Action == (Quiet{}) {
 			continue
 		}
-		for _, a := range oneWay(s.Action) {
+		for _, a := range OneWay(s.Action) {
 			cures = append(cures, cure{a, s.Trigger, i})
 		}
 	}

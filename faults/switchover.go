@@ -2,8 +2,6 @@ package faults
 
 import (
 	"errors"
-
-	"tornpage/internal/faultinfo"
 )
 
 // Switchover asks the writer to hand its role over to Host, as an operator would.
@@ -13,12 +11,10 @@ type Switchover struct{ Host string }
 var errNoSwitchover = errors.New("this design has no switchover; use failover, or mirrored with mirrored.failover=on")
 
 var switchoverDescriptor = &descriptor[Switchover]{
-	verb:   "switchover",
-	target: func(s *Switchover) target { return nameTarget{hostName, &s.Host} },
-	start:  func(in *Injector, s Switchover) { in.world.Apply(s, true) },
-	wording: func(s Switchover, _ bool) faultinfo.Wording {
-		return faultinfo.Wording{Text: "A switchover to " + s.Host + " is requested.", Lane: s.Host, Harm: faultinfo.Disruption}
-	},
+	verb:     "switchover",
+	target:   func(s *Switchover) target { return nameTarget{hostName, &s.Host} },
+	start:    func(in *Injector, s Switchover) { in.world.Apply(s, true) },
+	sentence: func(s Switchover) string { return "A switchover to " + s.Host + " is requested." },
 }
 
 // Kinds implements Action.

@@ -21,7 +21,7 @@ func writeRegisterPlan(t *testing.T, lines string) {
 func TestDatabaseThatNeverStartsIsNotDurable(t *testing.T) {
 	writeRegisterPlan(t, "seed 2\nconfig fpw=off\n") // the final power cut tears a page
 	stdout, _ := expectExit(t, app.ExitViolation, "replay run.plan -v")
-	require.Regexp(t, `failed +progress\nundecided +durable, pages\n`, stdout)
+	require.Regexp(t, `failed +progress, pages\nundecided +durable\n`, stdout)
 
 	expectExit(t, app.ExitClean, "export run.plan --to bundle --out run.bundle")
 	expectExit(t, app.ExitClean, "show run.bundle --html report.html")

@@ -140,7 +140,7 @@ func TestHuntShrinks(t *testing.T) {
 	require.Contains(t, stdout, "REPRODUCED")
 
 	require.Contains(t, story, "local/register seed 9:")
-	require.Regexp(t, `passes: +with fpw=on`, story)
+	require.Regexp(t, `cause: +.*fpw=off`, story)
 	require.Contains(t, found.String(), "checksums=off")
 	before := fileText(t, "failures/local-register-9.bundle")
 	stdout, _, _ = call("shrink", "failures/local-register-9.bundle", "--tries", "5")

@@ -77,7 +77,7 @@ func TestLoadChartMarksFaults(t *testing.T) {
 	require.NoError(t, os.WriteFile("faults.plan", []byte(plan), 0o600))
 	stdout, _ := expectExit(t, app.ExitClean, "replay faults.plan --load --html load.html")
 	require.Contains(t, stdout, "kill db")
-	for _, label := range []string{"50ms: kill db", "100ms to 250ms: pause, stall"} {
+	for _, label := range []string{"50ms to 60ms: kill db", "100ms to 250ms: pause, stall"} {
 		require.True(t, strings.Contains(fileText(t, "load.html"), label), label)
 	}
 }

@@ -28,7 +28,7 @@ func TestVacuousChecksAreNotListedAsPassed(t *testing.T) {
 
 func TestRestoreIsNamedAsCause(t *testing.T) {
 	stdout, _, _ := call("replay", "../../docs/full-page-writes/snapshot-data-first.plan")
-	require.Regexp(t, `cause: +a restore from snapshots of db-m\n`, stdout)
+	require.Regexp(t, `cause: +"restore db-m"\n`, stdout)
 }
 
 func TestUntilNamesTheBootOfWALPositions(t *testing.T) {
@@ -58,5 +58,19 @@ func TestFailureAmongManyFaultsFitsOnAScreen(t *testing.T) {
 		require.Contains(t, stdout, "FAILED")
 		require.Contains(t, stdout, "\ncommits")
 		require.LessOrEqual(t, strings.Count(stdout+stderr, "\n"), 40, stdout+stderr)
+	}
+}
+
+func TestReportOfOneFaultFits24Lines(t *testing.T) {
+	for _, plan := range []string{
+		"local/register clients=2 keys=24 ops=60 after=0\nconfig fpw=off value.bytes=200\nseed 15\nat 200ms for 1ms power-off db-m",
+		"local/register\nconfig fpw=off disk.sector=8KiB synchronous-commit=off\nseed 1\nafter 150 io.write on db for 10ms kill db",
+		"local/register ops=20\nseed 1\nat 10ms disk db-m/wal eio-write",
+	} {
+		withPlan(t, "tornpage plan 1\nscenario "+plan+"\n")
+		stdout, _ := expectExit(t, app.ExitViolation, "run mine.plan")
+		report, _, _ := strings.Cut(stdout, "\n\n") // the chart follows
+		require.LessOrEqual(t, strings.Count(report, "\n")+1, 24, stdout)
+		t.Logf("%d lines, and %d with the chart and the checks", strings.Count(report, "\n")+1, strings.Count(stdout, "\n"))
 	}
 }

@@ -22,7 +22,6 @@ var effects = map[string]string{
 	`^(\S+) is killed`:                      `$1 +boot \d+ +on \S+ +is down`,
 	`ends in the middle of page (\d+)`:      `page \d+/$1 in \S+ is torn since event \d+; .*: [=n]*n[=no]*o[=o]*\n`,
 	`^(\S+) exits: `:                        `$1 +boot \d+ +on \S+ +is down: \w`,
-	`^(\S+) starts accepting clients`:       `$1 +boot 1 +on \S+ +runs`,
 	`its WAL ends at (\w+/\w+)`:             `runs .*recovered $1`,
 	`reports its WAL flushed up to (\S+)\.`: `durable $1`,
 	`changes page (\d+) .*LSN (\S+)\)`:      `$2 +\d+ +(not )?durable .*block $1`,
@@ -36,7 +35,7 @@ var failingPlans = []string{
 	"local/register clients=2 keys=6 ops=12 after=0\nseed 8\nat 20ms for 500ms disk db-m/wal lost-sync\nat 200ms for 1ms power-off db-m",
 	"local/register clients=2 keys=24 ops=60 after=0\nconfig fpw=off value.bytes=200\nseed 15\nat 200ms for 1ms power-off db-m",
 	"local/register\nconfig fpw=off disk.sector=8KiB synchronous-commit=off\nseed 1\nafter 150 io.write on db for 10ms kill db",
-	"remote/register clients=1 ops=20\nseed 1\nat 5ms for 800ms disk log-m/log lost-sync\nat 90ms for 1ms power-off db-m\nat 90ms for 1ms power-off log-m",
+	"remote/register clients=1 ops=20\nseed 1\nat 5ms for 800ms disk log-m/log lost-sync\nat 90ms for 1ms power-off db-m\nat 90ms for 1ms power-off pages-m\nat 90ms for 1ms power-off log-m",
 }
 
 func TestTimelineEntriesShowTheirEffects(t *testing.T) {

@@ -19,6 +19,26 @@ type Corrupt struct {
 	Reason string
 }
 
+// located is an error that is about one page.
+type located struct {
+	error
+	id ID
+}
+
+func (l located) Unwrap() error { return l.error }
+
+// Wrap returns an error with the same text, for which IDOf returns id.
+func (id ID) Wrap(err error) error { return located{err, id} }
+
+// IDOf returns the page that an error is about, if it is a Corrupt or comes from Wrap.
+func IDOf(err error) (ID, bool) {
+	if corrupt, ok := errors.AsType[*Corrupt](err); ok {
+		return corrupt.ID, true
+	}
+	l, ok := errors.AsType[located](err)
+	return l.id, ok
+}
+
 // Error names place, values and the next step.
 func (c *Corrupt) Error() string {
 	return fmt.Sprintf("%v, LSN %v: %s; rebuild the page from an image in the log or from a copy", c.ID, c.LSN, c.Reason)

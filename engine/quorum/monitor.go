@@ -29,6 +29,7 @@ type RebuildEvent struct {
 	Step   RebuildStep
 	Copies []member.Node // the members that answer and have the WAL, group after group
 	Spares []member.Node // that are filled from them
+	Err    error         // of AttemptFailed
 }
 
 // RebuildStep is the kind of a RebuildEvent.
@@ -41,6 +42,7 @@ const (
 	TooFewCopies
 	NoSpare
 	RegisterUnreachable
+	AttemptFailed
 )
 
 var errIdle = errors.New("quorum: the storage monitor has nothing more to copy")
@@ -59,6 +61,9 @@ func (mon *Monitor) Run(m host.Machine) {
 		err := mon.watch(w)
 		if err == nil {
 			err = mon.repair(w)
+			if !errors.Is(err, errIdle) && !errors.Is(err, errRival) {
+				mon.Report(RebuildEvent{Step: AttemptFailed, Err: err})
+			}
 		}
 		w.stop(err)
 		w.register.Close()

@@ -87,7 +87,7 @@ func (mon *Monitor) rebuild(w *Writer, v *volume, end wal.LSN) error {
 		return err
 	}
 	if len(spares) > 0 {
-		mon.Report(RebuildEvent{RebuildBegun, copies, spares})
+		mon.Report(RebuildEvent{Step: RebuildBegun, Copies: copies, Spares: spares})
 		w.m.Mark("rebuild.filling")
 	}
 
@@ -99,7 +99,7 @@ func (mon *Monitor) rebuild(w *Writer, v *volume, end wal.LSN) error {
 		return err
 	}
 	if len(spares) > 0 {
-		mon.Report(RebuildEvent{RebuildPublished, copies, spares})
+		mon.Report(RebuildEvent{Step: RebuildPublished, Copies: copies, Spares: spares})
 		w.m.Mark("rebuild.published")
 	}
 	return errIdle

@@ -12,6 +12,9 @@ import (
 	"tornpage/engine/wal"
 )
 
+// OtherAdvice ends the text of ErrOther. It is for an operator who knows that the writer's disk is sound.
+const OtherAdvice = ": promote it, or clear its disks to follow this writer"
+
 // Errors that end a standby's boot.
 var (
 	// ErrAnew says that the copy could not be continued, and was given up: the next
@@ -19,7 +22,7 @@ var (
 	ErrAnew = errkind.New("standby: the writer's log does not lead on from this copy, which is given up; boot again")
 	// ErrOther says that the writer lacks log that this copy has, or is another system:
 	// the copy is kept, and may be the best there is.
-	ErrOther = errors.New("standby: the writer does not have the log of this copy, which is kept: promote it, or clear its disks to follow this writer")
+	ErrOther = errors.New("standby: the writer does not have the log of this copy, which is kept" + OtherAdvice)
 	// ErrPromoted says that the copy is a writer's now.
 	ErrPromoted = errkind.New("standby: promoted")
 )

@@ -113,6 +113,6 @@ func redoXLOG(r *Record, block int, _ *page.Page) error {
 
 func redoError(r *Record, block int, format string, args ...any) error {
 	b := &r.Blocks[block]
-	return errkind.BadPagef("redo of %s at %v on %v: %s; the log and the page do not belong together",
-		OpName(r.Rmgr, r.Info), r.LSN, b.ID, fmt.Sprintf(format, args...))
+	return b.ID.Wrap(errkind.BadPagef("redo of %s at %v on %v: %s; the log and the page do not belong together",
+		OpName(r.Rmgr, r.Info), r.LSN, b.ID, fmt.Sprintf(format, args...)))
 }

@@ -1,12 +1,7 @@
 package dbrun
 
 import (
-	"regexp"
-	"strconv"
-	"strings"
-
 	"tornpage/checkers"
-	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/dbrun/oracle"
 	"tornpage/experiments/harness/run"
@@ -14,34 +9,6 @@ import (
 
 // Evidence is the database's run.Evidence. Its history already names the server of each operation.
 type Evidence struct{ run.NoEvidence }
-
-// Interpret adds the page that a server's error names to each failed verdict.
-func (Evidence) Interpret(verdicts []checkers.Verdict, _ bool) []checkers.Verdict {
-	for i, v := range verdicts {
-		if !v.Green() && v.Evidence.Page == nil {
-			verdicts[i].Evidence.Page = pageInError(strings.Join(append([]string{v.What}, v.Details...), "\n"))
-		}
-	}
-	return verdicts
-}
-
-// pageName matches a page as page.ID and the data file names print it.
-var pageName = regexp.MustCompile(`rel[- ](\d+) block (\d+)`)
-
-// pageInError returns the first page that the text of a server's error names, or nil.
-// Such errors reach verdicts as text, through the client protocol or an exit reason.
-func pageInError(text string) *page.ID {
-	m := pageName.FindStringSubmatch(text)
-	if m == nil {
-		return nil
-	}
-	rel, relErr := strconv.ParseUint(m[1], 10, 31)
-	block, blockErr := strconv.ParseUint(m[2], 10, 32)
-	if relErr != nil || blockErr != nil {
-		return nil
-	}
-	return &page.ID{Rel: page.Rel(rel), Block: uint32(block)}
-}
 
 // witnessOf returns the oracle's callbacks for those of a report. w may be nil.
 func witnessOf(w *run.Witness) *oracle.Witness {

@@ -30,6 +30,7 @@ func (x *checkedRun) noteExceptions(verdicts []checkers.Verdict) {
 		add(v.Check == "linear" && history.Contract.PerRow, "the order between different rows")
 
 		if excused != nil {
+			v.Evidence.HasException = true
 			v.What = strings.TrimSuffix("except "+strings.Join(excused, ", and ")+"; "+v.What, "; ")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
+	"tornpage/engine/standby"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
@@ -34,6 +35,10 @@ func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	if t.ExpectedExits == nil && t.FaultExits == nil || among(t.FaultExits...) {
 		return x.check.FaultStruck()
 	}
+	if among(standby.ErrOther) { // the writer has misread its own WAL, and so has turned the standby away
+		return x.hasNewMisreads(process)
+	}
+
 	machine := x.World.MachineOf(process)
 	disks, scope := x.DisksOf(machine), process
 	isDiskless := len(disks) == 0
@@ -53,6 +58,21 @@ func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 		return struck.damaged || unprotected && (slices.ContainsFunc(x.World.Crashes(), torn) || slices.ContainsFunc(x.World.TornWrites(), tornByKill))
 	}
 	return struck.damaged && among(errkind.ErrDamaged, host.ErrNotExist)
+}
+
+// hasNewMisreads reports whether a disk of another machine has misdirected a read since a process last asked.
+func (x *checkedRun) hasNewMisreads(process string) bool {
+	own, scope := x.DisksOf(x.World.MachineOf(process)), process+" misread"
+	var misreads uint64
+	for _, d := range x.Disks() {
+		if !slices.Contains(own, d) {
+			misreads += d.Stats().Struck[simdisk.MisdirectRead]
+		}
+	}
+
+	isNew := misreads > x.ioErrorsAtExit[scope]
+	x.ioErrorsAtExit[scope] = misreads
+	return isNew
 }
 
 // diskFaults sums up the faults that have struck some disks.

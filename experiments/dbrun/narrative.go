@@ -3,8 +3,10 @@ package dbrun
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"tornpage/checkers"
+	"tornpage/engine/standby"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/experiments/scenario"
@@ -12,7 +14,7 @@ import (
 
 // narrativeSystem collects what the design and the workload add to the record and the statements of a run.
 func (x *Run) narrativeSystem() narrative.System {
-	s := narrative.System{Marks: x.markMeanings(), Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
+	s := narrative.System{Marks: x.markMeanings(), Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Shorten: shortenError, Timeout: x.Settings.Timeout}
 	if !x.Spec.OwnEngine() {
 		s.FirstWriter, s.PageAt = scenario.WriterName, pagehistory.RelationFiles
 		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
@@ -30,16 +32,32 @@ func (x *Run) narrativeSystem() narrative.System {
 	return s
 }
 
+// shortenError leaves out of an error of the engine the layers that have wrapped it, what they repeat, and its advice, which no rerun has tested.
+func shortenError(text string) string {
+	text = strings.Replace(strings.Join(strings.Fields(text), " "), standby.OtherAdvice, "", 1)
+	text, _, _ = strings.Cut(strings.ReplaceAll(text, "rel-", "rel "), "; ")
+
+	var parts []string
+	for part := range strings.SplitSeq(text, ": ") {
+		parts = slices.DeleteFunc(parts, func(earlier string) bool { return strings.HasPrefix(part, earlier) })
+		if !slices.Contains([]string{"does not open", "local", "remote", "follower", "page host"}, part) {
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, ": ")
+}
+
 // serverActions says what the engine's marks mean on any design, as narrative.Acted describes.
 var serverActions = map[string]string{
 	"local.disk-full":               "began to refuse writes: a disk was full",
 	"local.space-returned":          "accepted writes again",
-	"checkpoint.failed":             "failed a checkpoint: an fsync failed, and the next one does not write its pages again",
-	"standby.log-gone":              "turned its standby away: the WAL that it needed was removed (see wal.held)",
-	"standby.refused":               "turned its standby away: their WAL had diverged",
+	"page.zeroed":                   "replaced a damaged page with zeros: its rows are lost",
+	"checkpoint.failed":             "failed a checkpoint: an fsync failed",
+	"standby.log-gone":              "turned its standby away: the WAL that it needed was removed",
+	"standby.refused":               "turned its standby away: it did not find the standby's position in its WAL",
 	"standby.anew":                  "discarded its data: it could not follow the writer",
 	"standby.cleared":               "discarded its data: it had lost a disk",
-	"commit.unconfirmed":            "committed without its standby: the wait was cancelled, so a failover can lose such a commit",
+	"commit.unconfirmed":            "committed without its standby: the wait was cancelled",
 	"volume.copied":                 "got rebuilt from another copy of the volume",
 	"quorum.member-suspected":       "began to replace a segment: its storage node did not answer",
 	"quorum.member-returned":        "kept a segment: its storage node answered again",
@@ -58,10 +76,6 @@ func (x *Run) markMeanings() narrative.MarkMeanings {
 		all[mark] = narrative.MarkMeaning{Event: narrative.Acted, Source: source}
 	}
 	maps.Copy(all, x.Spec.Design.Marks)
-
-	if x.Env.AsyncStandby {
-		maps.DeleteFunc(all, func(_ string, m narrative.MarkMeaning) bool { return m.Event == narrative.LogFlushed })
-	}
 	return all
 }
 

@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/heap"
 	"tornpage/engine/host"
+	"tornpage/engine/page"
 	"tornpage/engine/row"
 	"tornpage/engine/wal"
 	"tornpage/experiments/dbrun/internal/activity"
@@ -144,8 +145,10 @@ func (x *Run) Build() (err error) {
 	if err := (wal.Layout{SegSize: x.Settings.Local.SegmentSize}).Validate(); err != nil {
 		return scenario.InputError{Err: fmt.Errorf("wal.segment: %w", err)}
 	}
-	if pages := x.Options.Pages; pages != nil {
-		x.Settings.Local.Replayed = pages.Replayed
+	if x.Options.Pages != nil || x.Options.Trace != nil && !x.Options.SkipStatements && x.Env.Mode == scenario.Checked {
+		x.Settings.Local.Replayed = func(process string, id page.ID, end wal.LSN, p *page.Page, applied bool) {
+			x.Recorder.Narrative.Pages().Replayed(process, id, end, p, applied)
+		}
 	}
 	if _, err := heap.NewGeometry(1, x.Settings.Compute.RowsPerPage, x.Settings.Compute.ValueBytes); err != nil && !x.Spec.OwnEngine() && x.Spec.hasKeyedHistory() {
 		return scenario.InputError{Err: fmt.Errorf("lower rows.per-page or value.bytes: %w", err)}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/engine/host"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/internal/format"
@@ -61,12 +60,9 @@ func (x *checkedRun) unhealthy(nodes []string) (count int, text string) {
 	return count, strings.Join(clauses, ", and ")
 }
 
-// distantNetwork is the NetworkSlowdown at which a round trip nears the timeouts of the built-in designs.
-const distantNetwork = 10
-
 // DiagnoseStall inspects the servers while the clients or the final audit are stuck.
 func (x *checkedRun) DiagnoseStall() run.Stall {
-	s := run.Stall{Waits: x.writerWaits()}
+	var s run.Stall
 	for _, d := range x.Topology.Dependencies {
 		count, text := x.unhealthy(d.Nodes)
 		if d.Copies-count < d.Needed {
@@ -75,11 +71,6 @@ func (x *checkedRun) DiagnoseStall() run.Stall {
 		}
 	}
 	s.DataKept = x.outlivesLostDisks()
-	s.Mistuned = cmp.Or(x.describeShortBeat(), x.describeFlapping())
-	if len(x.Topology.Nodes) > 1 && x.Env.Hardware.NetworkSlowdown() >= distantNetwork {
-		s.Unhealthy = "the network's latency (net.cross, net.zone, net.mbit) may exceed the design's timeouts"
-		return s
-	}
 	var nodes []string
 	for _, n := range x.Topology.Nodes {
 		nodes = append(nodes, n.Name)
@@ -88,6 +79,7 @@ func (x *checkedRun) DiagnoseStall() run.Stall {
 	if s.Unhealthy == "" && x.lacksReserve() {
 		s.Unhealthy = "the writer refuses writes because it finds a disk full"
 	}
+	s.Unhealthy = cmp.Or(s.Unhealthy, x.describeFlapping())
 	return s
 }
 
@@ -145,20 +137,16 @@ func (x *checkedRun) latestWriter() (writer string, labelled bool) {
 	return writer, slices.Contains(x.World.Processes(), writer)
 }
 
-// writerWaits names the wait event on which the latest writer has spent most time since it
-// started. A stall lasts much longer than the work before it, so that is what it is stuck on.
-func (x *checkedRun) writerWaits() string {
-	writer, labelled := x.latestWriter()
-	if !labelled {
-		return ""
-	}
-	longest, text := run.QuietTail, ""
-	for ev := range host.AllWaitEvents {
-		waited := x.World.Waited(writer, ev)
-		spareCPU := ev == host.WaitCPU && waited < x.World.Now()/2
-		if waited > longest && !Idle(ev) && !spareCPU {
-			longest, text = waited, writer+" waits for "+x.Spec.Design.WaitLabels.Label(host.EventName(ev))
+// describeFlapping says that instances have restarted again and again since the faults, or returns "".
+func (x *checkedRun) describeFlapping() string {
+	restarts := 0
+	for _, e := range x.RecentExits() {
+		if slices.Contains(x.Topology.Instances, e.Host) {
+			restarts++
 		}
 	}
-	return text
+	if restarts < run.CrashLoopExits || x.FaultsActive() {
+		return ""
+	}
+	return fmt.Sprintf("the cluster's instances restarted %d times after the faults had ended", restarts)
 }

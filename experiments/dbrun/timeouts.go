@@ -24,9 +24,9 @@ func (x *checkedRun) describeUnfitTimeout() string {
 		switch value, _ := time.ParseDuration(cmp.Or(text, s.Default)); {
 		case value == 0: // no limit
 		case value <= roundTrip, !isGiven && value < 2*roundTrip:
-			return fmt.Sprintf("%s=%v is too short for a network whose round trip takes about %v; raise it", s.Key, value, roundTrip)
+			return fmt.Sprintf("%s=%v is too short for a network whose round trip takes about %v", s.Key, value, roundTrip)
 		case isGiven && value > x.check.Limit(x.Spec.Patience()):
-			return fmt.Sprintf("%s=%v is longer than the checks wait for a server; lower it", s.Key, value)
+			return fmt.Sprintf("%s=%v is longer than the checks wait for a server", s.Key, value)
 		}
 	}
 	return ""

@@ -6,10 +6,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/dbrun/internal/activity"
 	"tornpage/experiments/harness/narrative"
-	"tornpage/experiments/scenario"
-	"tornpage/sim/trace"
 )
 
 const (
@@ -19,35 +16,51 @@ const (
 	sessionSampleTime = 250 * time.Microsecond
 )
 
-// waitSampler shows the waits of the servers' sessions to a run's statements. It only observes.
+// diskSampleTime is the least time between two samples of the servers' disks.
+const diskSampleTime = 10 * time.Millisecond
+
+// waitKinds classifies the wait events that lead beyond a server's own tasks.
+var waitKinds = map[host.WaitEvent]narrative.WaitKind{
+	host.WaitDataRead: narrative.DiskWait, host.WaitDataWrite: narrative.DiskWait, host.WaitDataSync: narrative.DiskWait,
+	host.WaitWALWrite: narrative.DiskWait, host.WaitWALSync: narrative.DiskWait, host.WaitSpace: narrative.DiskWait,
+	host.WaitDurable: narrative.CommitWait, host.WaitCommitQueue: narrative.CommitWait, host.WaitWALBuffer: narrative.CommitWait,
+	host.WaitLogServer: narrative.PeerWait, host.WaitPageServer: narrative.PeerWait, host.WaitFetch: narrative.PeerWait,
+}
+
+// diskEvents are the wait events in which a server's tasks wait for its disks.
+var diskEvents = [...]host.WaitEvent{host.WaitWALWrite, host.WaitWALSync, host.WaitDataRead, host.WaitDataWrite, host.WaitDataSync}
+
+// waitSampler shows the waits of the servers to a run's statements. It only observes.
 type waitSampler struct {
 	*Run
-	at       time.Duration
-	busy     int                      // sessions in the last sample
-	walWaits map[string]time.Duration // by process: its tasks' time in writes and syncs of WAL, at the last sample
+	sessionsAt, disksAt time.Duration                             // of the latest samples
+	busy                int                                       // sessions in the latest sample
+	diskWaits           map[string][len(diskEvents)]time.Duration // by server, at the latest sample
 }
 
 // sampleWaits samples at events, as sampleLoad does. No session changes its state between two of them.
 func (x *Run) sampleWaits() {
-	s := &waitSampler{Run: x, walWaits: map[string]time.Duration{}}
-	also := x.World.Trace().Full
-	x.World.Trace().Full = func(e *trace.Event) {
-		if now := x.World.Now(); now >= s.at+max(waitSampleTime, time.Duration(s.busy)*sessionSampleTime) {
+	s := &waitSampler{Run: x, diskWaits: map[string][len(diskEvents)]time.Duration{}}
+	x.Recorder.Narrative.Sample = func() {
+		now := x.World.Now()
+		if now >= s.sessionsAt+max(waitSampleTime, time.Duration(s.busy)*sessionSampleTime) {
 			s.busy = 0
 			for _, process := range slices.Sorted(maps.Keys(x.Sessions)) {
-				s.sample(process, now-s.at)
+				s.sampleSessions(process)
 			}
-			s.at = now
+			s.sessionsAt = now
 		}
-		also(e)
+
+		if now >= s.disksAt+diskSampleTime {
+			for _, node := range x.Topology.Nodes {
+				s.sampleDisks(node.Name, now-s.disksAt)
+			}
+			s.disksAt = now
+		}
 	}
 }
 
-func (s *waitSampler) sample(process string, elapsed time.Duration) {
-	walWaits := s.World.Waited(process, host.WaitWALWrite) + s.World.Waited(process, host.WaitWALSync)
-	isWALDiskBusy := walWaits-s.walWaits[process] >= elapsed/2
-	s.walWaits[process] = walWaits
-
+func (s *waitSampler) sampleSessions(process string) {
 	// Both sequences list the same sessions in the same order.
 	var roots []host.WaitEvent
 	for event := range s.Sessions[process].RootWaits {
@@ -56,48 +69,36 @@ func (s *waitSampler) sample(process string, elapsed time.Duration) {
 	s.busy += len(roots)
 
 	for i, session := range slices.Collect(s.Sessions[process].Active) {
-		if wait, isKnown := s.describeWait(session, roots[i], isWALDiskBusy); isKnown {
-			wait.Process = process
-			s.Recorder.Narrative.SessionWaited(wait, s.at)
+		// A session that waits for a lock follows the holder, if that waits for storage.
+		wait := narrative.Wait{Process: process, Kind: waitKinds[roots[i]], Event: s.label(roots[i]), IsRead: session.IsRead}
+		if wait.Kind == narrative.InternalWait && session.Blocker != nil {
+			wait.Kind, wait.Event, wait.Statement, wait.Holder = narrative.LockWait, s.label(session.Wait), session.Statement, session.Blocker.Statement
+		} else if roots[i] == host.WaitCPU || Idle(roots[i]) {
+			continue
 		}
+		s.Recorder.Narrative.Waits(wait, s.sessionsAt)
 	}
 }
 
-// describeWait says what a session waits for. If the holder of its lock waits for storage too, it says that instead.
-func (s *waitSampler) describeWait(session activity.Session, root host.WaitEvent, isWALDiskBusy bool) (narrative.SessionWait, bool) {
-	resource := s.resourceOf(root, isWALDiskBusy)
-	switch {
-	case resource != "":
-		return narrative.SessionWait{Resource: resource}, true
-	case session.Blocker != nil:
-		return narrative.SessionWait{Event: host.EventName(session.Wait), Statement: session.Statement, Holder: session.Blocker.Statement}, true
+// sampleDisks records the waits for a disk that have taken nearly all the time since the latest sample.
+func (s *waitSampler) sampleDisks(process string, elapsed time.Duration) {
+	previous := s.diskWaits[process]
+	var total [len(diskEvents)]time.Duration
+	for i, event := range diskEvents {
+		total[i] = s.World.Waited(process, event)
+		if total[i]-previous[i] < elapsed*3/4 {
+			continue
+		}
+
+		wait := narrative.Wait{Process: process, Kind: narrative.DataDiskBusy, Event: s.label(event)}
+		if event == host.WaitWALWrite || event == host.WaitWALSync {
+			wait.Kind = narrative.WALDiskBusy
+		}
+		s.Recorder.Narrative.Waits(wait, s.disksAt)
 	}
-	return narrative.SessionWait{}, false
+	s.diskWaits[process] = total
 }
 
-// resourceOf returns what a wait event stands for in the run's design, or "" if it is not a wait for storage.
-func (s *waitSampler) resourceOf(event host.WaitEvent, isWALDiskBusy bool) string {
-	switch event {
-	case host.WaitDataRead, host.WaitDataWrite, host.WaitDataSync:
-		return "the data disk"
-	case host.WaitPageServer:
-		return "the storage servers"
-	case host.WaitFetch:
-		return "blocks from the snapshot"
-	case host.WaitSpace:
-		return "disk space"
-	case host.WaitDurable, host.WaitCommitQueue, host.WaitWALBuffer, host.WaitLogServer:
-	default:
-		return ""
-	}
-
-	switch {
-	case isWALDiskBusy:
-		return "the WAL disk"
-	case slices.ContainsFunc(s.Topology.Dependencies, func(d scenario.Dependency) bool { return 1 < d.Needed && d.Needed < d.Copies }):
-		return "a write quorum"
-	case !s.Env.AsyncStandby && s.Spec.Design.Marks["wal.flushed"].Event == narrative.LogFlushed:
-		return "the standby"
-	}
-	return "their WAL to become durable"
+func (s *waitSampler) label(event host.WaitEvent) string {
+	return s.Spec.Design.WaitLabels.Label(host.EventName(event))
 }

@@ -91,7 +91,6 @@ const (
 	LogResent     = narrative.LogResent     // the server has sent unacknowledged WAL again
 	Waited        = narrative.Waited        // the server's work has had to wait for Source
 	Acted         = narrative.Acted         // the server has done what Source says, such as "replaced a node"
-	LogFlushed    = narrative.LogFlushed    // the writer has synced WAL locally, and Source may have to confirm it
 )
 
 // WaitLabels maps the name of a wait event to the label that suits a design. JSON and CSV keep the name.
@@ -179,8 +178,6 @@ type Topology struct {
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
 	Instances  []string
-	// Heartbeat is optionally how long a client waits for the address of one of Instances.
-	Heartbeat time.Duration
 	// Cancel optionally ends the waits of a server's commits for a synchronous standby. It does not block.
 	Cancel func(faults.Cancel) (endedWait bool)
 	// LaggingCopy optionally names a storage node that should have the WAL up to lsn and

@@ -9,8 +9,6 @@ import "time"
 
 // Kind describes one kind of fault.
 type Kind struct {
-	// Phrase begins a noun phrase that ends with the fault's targets: "bit rot on".
-	Phrase string
 	// Counters name the simulator's counts of what the fault affected.
 	// A kind without counters takes effect as soon as its step starts.
 	Counters []string
@@ -21,14 +19,11 @@ type Action struct {
 	Traits
 	Target
 
-	// Phrase replaces the phrases of the action's kinds, where those would misdescribe it. It is usually empty.
-	Phrase string
 	// Slot names the state that a lasting action sets, such as "disk db-m/data".
 	// The world holds one state for each slot. It is empty for other actions.
 	Slot string
-	// Wording tells the action's start, or its end if active is false.
-	// It is nil for cures and crashes, which reports read from the trace.
-	Wording func(active bool) Wording
+	// Sentence tells the action's start. It is nil for cures and crashes, which reports read from the trace.
+	Sentence func() string
 }
 
 // Traits are what a run must know about a fault to judge the servers fairly.
@@ -58,27 +53,6 @@ type End struct {
 	Name string
 	Zone bool
 }
-
-// Wording is the start or the end of a fault, as a failure report tells it.
-type Wording struct {
-	Text string // a sentence
-	// Plural is Text for several targets, with TARGETS in their place.
-	// If it is empty, each target gets its own sentence.
-	Plural string
-	Brief  string // a few words for the state that a lasting fault brings
-	Lane   string // the host or disk on whose lane a diagram shows it; may be empty
-	Harm   Harm
-}
-
-// Harm ranks faults by how likely they are to be the cause of a failure.
-type Harm int
-
-// The harms, from the least likely cause to the most likely.
-const (
-	Slowness Harm = iota + 1
-	Disruption
-	DataLoss
-)
 
 // Episode asks faults.EpisodeSteps for the steps of one episode.
 type Episode struct {

@@ -24,8 +24,6 @@ type Witness struct {
 	Wrong func(id page.ID, at wal.LSN, got *page.Page)
 	// Faults stands between a plan and the world.
 	Faults func(faults.World) faults.World
-	// Step is called just before the plan's step with this index acts.
-	Step func(step int)
 	// Built is called before the world exists. It may set Env.OnGauge and wrap
 	// the topology's callbacks. An error ends the run before it starts.
 	Built func(*scenario.Env, *scenario.Topology) error

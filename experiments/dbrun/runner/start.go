@@ -8,7 +8,6 @@ import (
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
 )
 
@@ -33,7 +32,7 @@ func (s Scenario) Harness() run.Scenario {
 		sc.Patience = s.custom.patience
 		return sc
 	}
-	sc.Patience, sc.Tuner, sc.HasPages, sc.ExplainTear = s.spec().Patience(), tuner{s}, true, explainTear
+	sc.Patience, sc.Tuner, sc.HasPages = s.spec().Patience(), tuner{s}, true
 	sc.Guarantees, sc.FixLoad, sc.StallingSettings = s.guaranteeNames, s.fixLoad, s.stallingSettings
 	sc.Variants = s.singleVariants()
 	if s.steps == nil {
@@ -46,17 +45,6 @@ func (s Scenario) Harness() run.Scenario {
 		sc.RunLength = 100_000
 	}
 	return sc
-}
-
-// explainTear is the database's run.Wording.ExplainTear.
-func explainTear(config []faults.KV) (text string) {
-	if by, off := protection.ImagesOff(config); off {
-		text += ", and full-page writes were off (" + by.Key + "=" + by.Value + ")"
-	}
-	if value, _ := faults.Lookup(config, "standby.protection"); value == protection.None {
-		text += "; the standby had no protection (standby.protection=none)"
-	}
-	return text
 }
 
 func (s Scenario) spec() *dbrun.Spec {
@@ -74,7 +62,7 @@ func (s Scenario) start(p faults.Plan, opt run.Options) (*dbrun.Run, error) {
 
 	instruments := bench.InstrumentsOf(opt)
 	if w := instruments.Witness; w != nil {
-		opt.Witness = &run.Witness{Faults: w.Faults, Step: w.Step}
+		opt.Witness = &run.Witness{Faults: w.Faults}
 	}
 	x, err := dbrun.New(s.withTableOf(p).spec(), p, dbrun.Options{Options: opt, Oracle: instruments.Witness, Load: instruments.Load}, scenario.Checked)
 	if err != nil {

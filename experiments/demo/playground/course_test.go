@@ -145,7 +145,7 @@ func TestVerdictNamesTheRightCutAndChecks(t *testing.T) {
 	require.Contains(t, early.Note, "A second cut, which ends every run")
 
 	tearing := follow(t, firstStopOn("local"), courseTime, "written", off).Life.Scenes[0]
-	require.Equal(t, "Failed checks: “progress”. Undecided checks: “durable” and “pages”. ", tearing.Note)
+	require.Equal(t, "Failed checks: “progress” and “pages”. Undecided checks: “durable”. ", tearing.Note)
 }
 
 // The only write after 100 ms commits after the late power cut with which a plan without faults is followed.
@@ -290,12 +290,12 @@ func TestAnswerInFlightIsShown(t *testing.T) {
 	require.Equal(t, "db2", verdict.View.Write.Recovers)
 }
 
-func TestLossOfASyncedCommitHasAReason(t *testing.T) {
+func TestLossOfASyncedCommitNamesItsCopies(t *testing.T) {
 	const fsyncPlan = header + "local/register clients=1 keys=4 writes=100 think=20ms\nseed 2\n" +
 		"at 50ms disk db-m/wal lost-sync\nat 200ms for 10ms power-off db-m\nat 300ms quiet\n"
 	for reason, verdict := range map[string]inspect.Scene{
-		"Only vol had synced it, and recovery may discard a commit that has fewer than 4 copies": cutAt(t, "mirrored", "", "flush")[0],
-		"db's disk had reported the sync as done, without storing the record":                    follow(t, fsyncPlan, 120*time.Millisecond, "answer").Life.Scenes[0],
+		"confirmed only on vol.": cutAt(t, "mirrored", "", "flush")[0],
+		"confirmed only on db.":  follow(t, fsyncPlan, 120*time.Millisecond, "answer").Life.Scenes[0],
 	} {
 		require.Equal(t, "lost", verdict.Kind)
 		require.Contains(t, verdict.Text, reason)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments"
@@ -15,7 +14,6 @@ import (
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/story"
-	"tornpage/experiments/replay/moment"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -29,17 +27,15 @@ const (
 	maxClients  = 64
 )
 
-var checkpointBegun = sim.MarkKey("checkpoint.begun")
-
 // recorder fills a Recording during a run.
 type recorder struct {
 	*Recording
-	env      *scenario.Env
-	topology *scenario.Topology
-	wal      *walTracker
-	faults   moment.FaultLog
-	inFlight map[uint64]int  // index in Messages, by send event
-	position map[int64]int64 // WAL records up to an operation's LSN, by operation ID
+	env        *scenario.Env
+	topology   *scenario.Topology
+	wal        *walTracker
+	finalEvent uint64          // the last one before the final crash; 0 until then
+	inFlight   map[uint64]int  // index in Messages, by send event
+	position   map[int64]int64 // WAL records up to an operation's LSN, by operation ID
 }
 
 // Record runs a plan. The error is about the plan; failed checks are in the recording.
@@ -54,9 +50,12 @@ func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) 
 	out := &Recording{Pages: pages, Scenario: sc.Name, About: sc.About, Plan: faults.Print(p), WorkloadEnd: Never,
 		Notes: sc.Warnings(p), marks: map[markID]Series{}}
 	r := &recorder{Recording: out, wal: newWALTracker(out), inFlight: map[uint64]int{}, position: map[int64]int64{}}
-	result, err := sc.Trace(p, run.Options{Pages: pages, MaxEvents: maxEvents, Trace: r.observeEvent, System: bench.Instruments{Witness: &oracle.Witness{
+	result, err := sc.Trace(p, run.Options{Pages: pages, MaxEvents: maxEvents, Transcript: &narrative.Transcript{Emit: r.observeEvent}, System: bench.Instruments{Witness: &oracle.Witness{
 		Built: r.attach, Logged: r.wal.append, Position: r.wal.observePosition, Applied: r.wal.observeReplica, Disks: r.wal,
-		Faults: func(w faults.World) faults.World { return r.faults.Watch(diskLossObserver{w, r.wal}) },
+		Faults: func(w faults.World) faults.World {
+			r.addNodes(w.(faults.OnSim).World)
+			return diskLossObserver{w, r.wal}
+		},
 	}}})
 	if err != nil {
 		return nil, err
@@ -86,7 +85,7 @@ func (r *recorder) attach(env *scenario.Env, t *scenario.Topology) error {
 		}
 	}
 	t.WorkloadEnded = func() {
-		r.WorkloadEnd = env.World.Now()
+		r.WorkloadEnd, r.finalEvent = env.World.Now(), env.World.Event()
 		if workloadEnded != nil {
 			workloadEnded()
 		}
@@ -109,29 +108,26 @@ func (r *recorder) addNodes(w *sim.World) {
 	}
 }
 
-func (r *recorder) observeEvent(w *sim.World, e *trace.Event) {
-	if r.Nodes == nil {
-		r.addNodes(w)
-	}
-	at, node := time.Duration(e.At), int(e.Who)-1
+// observeEvent takes the events of the run's transcript, which arrive late.
+func (r *recorder) observeEvent(e narrative.Event) {
 	switch e.Kind {
-	case trace.PowerOff:
-		r.wal.powerOff(w.Machines()[e.A])
 	case trace.Mark:
-		id := markID{r.Nodes[node].Name, e.Data}
-		r.marks[id] = append(r.marks[id], Sample{at, int64(e.A)})
-		if e.Data == checkpointBegun {
-			r.Checkpoints = append(r.Checkpoints, Sample{at, int64(len(r.Records))})
+		id := markID{e.Process, e.Name}
+		r.marks[id] = append(r.marks[id], Sample{e.At, int64(e.Number)})
+		if e.Name == "checkpoint.begun" {
+			earlier, _ := slices.BinarySearch(r.wal.events, e.N)
+			r.Checkpoints = append(r.Checkpoints, Sample{e.At, int64(earlier)})
 		}
 	case trace.Send:
-		if r.WorkloadEnd == Never && len(r.Messages) < maxMessages {
+		if (r.finalEvent == 0 || e.N <= r.finalEvent) && len(r.Messages) < maxMessages {
 			r.inFlight[e.N] = len(r.Messages)
-			r.Messages = append(r.Messages, Message{From: node, To: int(e.A), Bytes: e.B, Sent: at, Arrived: Never})
+			from, to := slices.Index(r.Nodes, r.Node(e.Process)), slices.Index(r.Nodes, r.Node(e.Peer))
+			r.Messages = append(r.Messages, Message{From: from, To: to, Bytes: e.Number, Sent: e.At, Arrived: Never})
 		}
 	case trace.Deliver:
-		if i, ok := r.inFlight[w.SendEvent()]; ok {
-			r.Messages[i].Arrived = at
-			delete(r.inFlight, w.SendEvent())
+		if i, ok := r.inFlight[e.Sent]; ok {
+			r.Messages[i].Arrived = e.At
+			delete(r.inFlight, e.Sent)
 		}
 	}
 }
@@ -170,8 +166,15 @@ func (r *recorder) finish(m *run.Traced) {
 			}
 		}
 	}
-	for _, span := range r.faults.Spans(r.End) {
-		r.Faults = append(r.Faults, r.describeFault(span))
+	for _, step := range record.Faults() {
+		for _, action := range faults.OneWay(step.Action) {
+			info, onSim := faults.Describe(action), faults.OnSim{World: r.env.World}
+			fakesSyncs := slices.Contains(action.Kinds(), faults.KindLostSync) || slices.Contains(action.Kinds(), faults.KindLostWrite)
+			r.Faults = append(r.Faults, Fault{
+				Action: action.String(), From: step.From, To: step.To, FakesWALSyncs: fakesSyncs && r.wal.holdsWAL(info.Disk),
+				Nodes: onSim.Under(faults.End(info.On)), Peers: onSim.Under(faults.End(info.Peer)),
+			})
+		}
 	}
 	for _, v := range slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous) {
 		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(experiments.Catalog().Empty().Harness(), v.Check), v.What, v.Details})
@@ -188,16 +191,6 @@ func (r *recorder) finish(m *run.Traced) {
 	if n := len(r.Messages); n == maxMessages {
 		r.Notes = append(r.Notes, fmt.Sprintf("Only the first %d messages, up to %v, are shown.", n, r.Messages[n-1].Sent))
 	}
-}
-
-func (r *recorder) describeFault(span moment.FaultSpan) Fault {
-	f := Fault{Action: span.Action.String(), From: span.From, To: span.To}
-	info, onSim := faults.Describe(span.Action), faults.OnSim{World: r.env.World}
-	f.Nodes, f.Peers = onSim.Under(faults.End(info.On)), onSim.Under(faults.End(info.Peer))
-	if info.Crashes { // it lasts until the node boots
-		f.To = min(r.Node(f.Nodes[0]).Up.Next(f.From+1), r.End)
-	}
-	return f
 }
 
 // porcupineTimeline draws the first key that a failed check names, or else the busiest key.

@@ -17,7 +17,6 @@ import (
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/experiments/harness/rerun"
 	"tornpage/experiments/harness/run"
-	"tornpage/sim"
 )
 
 // Never is the time of something that did not happen. It is later than any run's
@@ -127,6 +126,8 @@ type Fault struct {
 	// Nodes are the affected nodes. A network fault affects what they send to Peers.
 	Nodes []string `json:"nodes"`
 	Peers []string `json:"peers"`
+
+	FakesWALSyncs bool `json:"-"` // a disk with WAL reports success for what it has not stored
 }
 
 // Gauge is a figure that the design reported.
@@ -145,10 +146,7 @@ type Verdict struct {
 	Details []string `json:"details"`
 }
 
-type markID struct {
-	node string
-	key  uint64
-}
+type markID struct{ node, mark string }
 
 // Node returns the named node, or nil.
 func (r *Recording) Node(name string) *Node {
@@ -159,7 +157,7 @@ func (r *Recording) Node(name string) *Node {
 }
 
 // Marks returns a sample for each time that a node reached a mark.
-func (r *Recording) Marks(node, mark string) Series { return r.marks[markID{node, sim.MarkKey(mark)}] }
+func (r *Recording) Marks(node, mark string) Series { return r.marks[markID{node, mark}] }
 
 // Gauge returns the values of a gauge.
 func (r *Recording) Gauge(node, name string) Series {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"tornpage/engine/page"
 	"tornpage/experiments"
@@ -33,18 +32,18 @@ func PageKey(id page.ID) string {
 // Tell fills Story with what "tornpage run" prints. Causes need reruns, which can take many times as long as the run.
 func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 	if withCauses {
-		r.reruns, _ = rerun.Attribute(context.Background(), sc.Harness(), r.measured, 1, func() {}) // without the reruns, statements say "during"
+		r.reruns, _ = rerun.Attribute(context.Background(), sc.Harness(), r.measured, 1, func() {}) // after an error, the statements name no causes
 	}
 	if !r.measured.Worst().Green() {
 		r.tellFailure(sc, withCauses)
 	}
 	for _, s := range r.measured.Statements() {
-		line := Line{Kind: string(s.Kind), Text: s.Text, At: s.From, Until: s.To, Server: r.serverIn(s.Text, s.From)}
+		line := Line{Kind: string(s.Kind), Text: s.Text, At: s.From, Until: s.To, Server: r.serverOf(s.Server, s.From)}
 		fault := slices.IndexFunc(r.Faults, func(f Fault) bool { return s.From <= f.From && f.From < s.To })
 		if s.Kind == narrative.TornPages {
 			r.pointAtTear(&line, nil)
 		} else if fault >= 0 && (s.Kind == narrative.Stall || s.Kind == narrative.ReadOutage) {
-			line.At = r.Faults[fault].From // a stall counts from the last success, when all was still well
+			line.At = r.Faults[fault].From // a request may have been sent just before
 		}
 		r.Story = append(r.Story, line)
 	}
@@ -63,7 +62,7 @@ func (r *Recording) tellUndoneTears() {
 			cut = "The final power cut"
 		}
 		text := fmt.Sprintf("%s happened to undo the tear of page %d, because the torn write had never been synced. Nothing repaired it.", cut, tear.Block)
-		r.Story = append(r.Story, Line{Kind: string(narrative.TornPages), Text: text, At: tear.Undone, Server: r.serverIn(tear.Machine, tear.At), Page: PageKey(tear.Page)})
+		r.Story = append(r.Story, Line{Kind: string(narrative.TornPages), Text: text, At: tear.Undone, Server: r.serverOf(tear.Machine, tear.At), Page: PageKey(tear.Page)})
 	}
 }
 
@@ -78,7 +77,7 @@ func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {
 	var events []Line
 	headline := Line{At: r.End}
 	for _, e := range s.Told {
-		headline = Line{Kind: "event", Text: strings.TrimSpace(e.Text + " " + e.More), At: e.At, Server: r.serverIn(e.Lane+" "+e.Text, e.At)}
+		headline = Line{Kind: "event", Text: strings.TrimSpace(e.Text + " " + e.More), At: e.At, Server: r.serverOf(e.Lane, e.At)}
 		if id := s.Verdict.Evidence.Page; id != nil {
 			headline.Page = PageKey(*id)
 		}
@@ -100,10 +99,8 @@ func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {
 	if withCauses && s.Cause != "" {
 		add(cause, "cause", "Cause: "+s.Cause)
 	}
-	for _, text := range s.Text(story.Brief) {
-		if note, isNote := strings.CutPrefix(text, "  note:"); isNote {
-			add(cause, "note", strings.TrimSpace(note))
-		}
+	for _, note := range s.Notes() {
+		add(cause, "note", note)
 	}
 	r.Story = append(r.Story, events...)
 }
@@ -112,21 +109,18 @@ func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {
 func (r *Recording) pointAtTear(line *Line, id *page.ID) {
 	for _, tear := range r.measured.Pages().Tears {
 		if tear.IsPage && (id == nil || tear.Page == *id) {
-			line.At, line.Server, line.Page = tear.At, r.serverIn(tear.Machine, tear.At), PageKey(tear.Page)
+			line.At, line.Server, line.Page = tear.At, r.serverOf(tear.Machine, tear.At), PageKey(tear.Page)
 			return
 		}
 	}
 }
 
-// serverIn returns the first server that a text names, by its name, machine or role. Otherwise it returns the writer at a time.
-func (r *Recording) serverIn(text string, at time.Duration) (server string) {
-	isSeparator := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '-' }
-	for _, word := range strings.FieldsFunc(text, isSeparator) {
-		for _, n := range r.Nodes {
-			isReplica := n.Applied.At(at) > 0 && n.Writer.At(at) == 0
-			if !n.Client && (word == n.Name || word == n.Machine || word == "replica" && isReplica) {
-				return n.Name
-			}
+// serverOf returns the server with a name, or on a machine or a disk. Otherwise it returns the writer at a time.
+func (r *Recording) serverOf(name string, at time.Duration) (server string) {
+	name, _, _ = strings.Cut(name, "/")
+	for _, n := range r.Nodes {
+		if !n.Client && (name == n.Name || name == n.Machine) {
+			return n.Name
 		}
 	}
 	return r.Nodes[max(0, slices.IndexFunc(r.Nodes, func(n *Node) bool { return n.Writer.At(at) == 1 }))].Name

@@ -2,7 +2,6 @@ package recording
 
 import (
 	"encoding/binary"
-	"maps"
 	"slices"
 	"sort"
 	"time"
@@ -18,9 +17,10 @@ import (
 // checker, it recognizes a record by its checksum in the written bytes, so it needs
 // no knowledge of a design's files.
 type walTracker struct {
-	out  *Recording
-	env  *scenario.Env
-	rule *scenario.WALCopies // may be nil
+	events []uint64 // after which each record was appended
+	out    *Recording
+	env    *scenario.Env
+	rule   *scenario.WALCopies // may be nil
 
 	live     []liveRecord // not discarded by recovery, in LSN order
 	byCRC    map[uint32]int
@@ -35,8 +35,9 @@ type liveRecord struct {
 }
 
 type diskWrite struct {
-	event uint64
-	data  []byte
+	crashes int // of the world before it
+	event   uint64
+	data    []byte
 }
 
 type storedRecord struct {
@@ -52,6 +53,7 @@ func (t *walTracker) now() time.Duration { return t.env.World.Now() }
 
 func (t *walTracker) append(m *wal.MTR, end wal.LSN) {
 	index := len(t.out.Records)
+	t.events = append(t.events, t.env.World.Event())
 	record := WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never, XID: m.XID()}
 	record.Commit = m.Rmgr() == wal.RmgrTransaction && m.Info()&wal.XactOpMask == wal.InfoCommit
 	if record.Commit && t.rule != nil && !t.rule.LastUnsynced {
@@ -115,7 +117,7 @@ func (t *walTracker) Wrote(f sim.FileID, b []byte) {
 	if !t.holdsWAL(f.Disk) {
 		return
 	}
-	write := diskWrite{event: t.env.World.Event()}
+	write := diskWrite{event: t.env.World.Event(), crashes: len(t.env.World.Crashes())}
 	if t.rule != nil && t.rule.Decode != nil {
 		write.data = t.rule.Decode(nil, b)
 	} else {
@@ -128,7 +130,10 @@ func (t *walTracker) Wrote(f sim.FileID, b []byte) {
 func (t *walTracker) Synced(f sim.FileID, upTo uint64) {
 	writes := t.unsynced[f]
 	for ; len(writes) > 0 && writes[0].event <= upTo; writes = writes[1:] {
-		t.findRecords(t.nodeOn(f.Machine), writes[0].data)
+		// A sync says nothing about a write from before a power failure.
+		if !slices.ContainsFunc(t.env.World.Crashes()[writes[0].crashes:], func(c sim.Crash) bool { return c.Machine == f.Machine }) {
+			t.findRecords(t.nodeOn(f.Machine), writes[0].data)
+		}
 	}
 	t.unsynced[f] = append([]diskWrite(nil), writes...)
 }
@@ -152,11 +157,6 @@ func (t *walTracker) findRecords(node *Node, data []byte) {
 			node.Log = append(node.Log, Copy{Record: record, Synced: t.now(), Lost: Never})
 		}
 	}
-}
-
-// powerOff forgets a machine's unsynced writes: a later sync says nothing about them.
-func (t *walTracker) powerOff(machine string) {
-	maps.DeleteFunc(t.unsynced, func(f sim.FileID, _ []diskWrite) bool { return f.Machine == machine })
 }
 
 // diskLossObserver empties a node's log when the plan replaces its disk.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/format"
 	"tornpage/internal/screen"
 )
@@ -235,8 +236,8 @@ func (d *DemoRun) checks(b *screen.Screen) {
 		v := &d.Verdicts[i]
 		switch v.Result {
 		case checkers.Holds.String():
-			isExcused := strings.HasPrefix(v.What, "except") // as crash-safe is without full-page writes
-			if !isExcused && !(checkers.Verdict{Result: checkers.Holds, What: v.What}).Vacuous() {
+			verdict := checkers.Verdict{Check: v.Check, Result: checkers.Holds, What: v.What}
+			if run.Exception(verdict) == "" && !verdict.Vacuous() { // crash-safe makes one without full-page writes
 				hold = append(hold, v.Check)
 			}
 			continue

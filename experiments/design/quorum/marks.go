@@ -18,7 +18,6 @@ const (
 // volumeMarks returns the meanings of the marks that the three designs share.
 func volumeMarks() scenario.MarkMeanings {
 	return scenario.MarkMeanings{
-		gapMark:         {Event: scenario.LogGapFound},
 		gossipMark:      {Event: scenario.LogGapFilled, Source: "a peer"},
 		"quorum.filled": {Event: scenario.LogGapFilled, Source: "a copy of a peer's pages"},
 		"quorum.resent": {Event: scenario.LogResent},
@@ -26,7 +25,7 @@ func volumeMarks() scenario.MarkMeanings {
 }
 
 // gapWatcher tells a run's statements what the marks of one boot of a storage node do not:
-// how many records gossip has fetched, and when a gap has closed.
+// how many records gossip has fetched, and when a gap has opened and closed.
 type gapWatcher struct {
 	log      *narrative.Log // nil: the run has no statements
 	node     string
@@ -46,7 +45,12 @@ func (w *gapWatcher) receive(message []byte) {
 func (w *gapWatcher) mark(name string) {
 	switch name {
 	case gapMark:
-		w.open = w.log != nil
+		// A spare, or a node that has lost its disk, has no log that could have a gap.
+		hasGap := func(s node.Segment) bool { return len(s.Loose) > 0 && !s.Partial }
+		if w.log != nil && slices.ContainsFunc(w.observer.Segments(), hasGap) {
+			w.open = true
+			w.log.Reached(w.node, scenario.MarkMeaning{Event: scenario.LogGapFound})
+		}
 	case gossipMark:
 		w.log.RecordsFetched(w.node, w.offered)
 	}
@@ -56,7 +60,7 @@ func (w *gapWatcher) mark(name string) {
 func (w *gapWatcher) handled() {
 	if w.open && !slices.ContainsFunc(w.observer.Segments(), func(s node.Segment) bool { return len(s.Loose) > 0 }) {
 		w.open = false
-		w.log.GapClosed(w.node)
+		w.log.Reached(w.node, scenario.MarkMeaning{Event: scenario.LogGapClosed})
 	}
 }
 

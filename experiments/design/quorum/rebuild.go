@@ -85,12 +85,14 @@ func describeRebuild(e quorum.RebuildEvent, scheme member.Scheme) string {
 		return "restored the write quorum with " + spares
 	case e.Step == quorum.RegisterUnreachable:
 		return fmt.Sprintf("could not read %s to rebuild the write quorum: that store decides who the members are", metadataName)
+	case e.Step == quorum.AttemptFailed:
+		return "failed to repair the volume: " + e.Err.Error()
 	case e.Step == quorum.NoSpare:
-		return "found no spare node to rebuild the write quorum: quorum.spares sets how many there are"
+		return "found no spare node to rebuild the write quorum"
 	case len(e.Copies) < needed:
 		return fmt.Sprintf("found too few copies (%s) to rebuild the write quorum: it takes %d to find every commit, so it waited", cmp.Or(copies, "none"), needed)
 	}
-	return fmt.Sprintf("could not rebuild the write quorum from %s: they lack pages, or a spare that was replacing one of them is gone too", copies)
+	return fmt.Sprintf("could not rebuild the write quorum from %s", copies)
 }
 
 func listNodes(nodes []member.Node) string {

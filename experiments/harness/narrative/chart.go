@@ -141,9 +141,12 @@ func (c *Chart) addSeries(label string, t *flow, end time.Duration) {
 		}
 	}
 	for column := range s.Waiting {
-		gap := stop{span: span{c.Interval * time.Duration(column), c.Interval * time.Duration(column+1)}}
-		isStalled := slices.ContainsFunc(t.stops, func(stall stop) bool { return stall.overlap(gap.span) > c.Interval/2 })
-		s.Waiting[column] = s.Counts[column] == 0 && (isStalled || gap.measure(gap.span, t.waits, c.Interval/2))
+		gap := span{c.Interval * time.Duration(column), c.Interval * time.Duration(column+1)}
+		isStalled := slices.ContainsFunc(t.stops, func(stall stop) bool { return stall.overlap(gap) > c.Interval/2 })
+		if s.Counts[column] == 0 {
+			_, isWaiting := findStop(gap, t.waits, c.Interval/2)
+			s.Waiting[column] = isStalled || isWaiting
+		}
 	}
 
 	for _, stall := range t.stops {

@@ -2,12 +2,9 @@ package narrative
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"tornpage/checkers"
-	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
 
@@ -73,48 +70,4 @@ func (b *Boot) ExitReason() string {
 		return ""
 	}
 	return b.Reason.Error()
-}
-
-// Describe returns a sentence for a transition, and optionally further ones. shorten prepares the reason of an exit.
-func (r *Record) Describe(t Transition, shorten func(reason string) string) (text, more string) {
-	switch t.Kind {
-	case trace.Boot:
-		if t.Boot.Number == 1 {
-			return t.Name + " starts.", ""
-		}
-		return t.Name + " starts again.", ""
-	case trace.Kill:
-		more, _ = r.TornByKill(t.Boot)
-		return t.Name + " is killed; its files and the OS page cache survive.", more
-	case trace.Panic:
-		return t.Name + " panics.", ""
-	case trace.PowerOff:
-		return t.Name + " loses power.", r.describePowerCuts(*t.Cut)
-	}
-
-	reason := cmp.Or(shorten(t.Boot.ExitReason()), "its boot function returned")
-	if t.Repeats == 1 {
-		more = "The next start fails the same way."
-	} else if t.Repeats > 1 {
-		more = fmt.Sprintf("The next %s starts fail the same way.", format.Count(t.Repeats))
-	}
-	return fmt.Sprintf("%s exits: %s.", t.Name, strings.TrimSuffix(reason, ".")), more
-}
-
-// FinalPowerCuts returns the final crash's power cuts of machines with disks, and sentences for them as Describe does.
-func (r *Record) FinalPowerCuts() (cuts []PowerCut, text, more string) {
-	cuts = slices.DeleteFunc(slices.Clone(r.PowerCuts), func(cut PowerCut) bool { return !cut.Final || len(cut.Disks) == 0 })
-
-	text = "All servers with disks lose power, as at the end of every run."
-	if len(cuts) == 1 {
-		text = cuts[0].Machine + " loses power, as at the end of every run."
-	}
-	return cuts, text, r.describePowerCuts(cuts...)
-}
-
-func (r *Record) describePowerCuts(cuts ...PowerCut) string {
-	if len(cuts) == 0 || len(cuts[0].Disks) == 0 {
-		return ""
-	}
-	return cmp.Or(r.LossesOf(cuts...).String(), "No writes were lost.")
 }

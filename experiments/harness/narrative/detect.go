@@ -17,8 +17,9 @@ type Run struct {
 	Passed   bool // the final audit has finished, and every check holds
 	Durable  bool // one of those checks looked for lost commits
 
-	ClientName func(worker int) string
-	IsServer   func(process string) bool
+	UnsafeSettings func() []string // those of the plan that weaken a guarantee or turn off a safeguard
+	ClientName     func(worker int) string
+	IsServer       func(process string) bool
 }
 
 // facts is what every detector, and the writer, derives from a run alike.
@@ -42,9 +43,6 @@ type detector struct {
 
 // Findings is what happened in a run. A nil field is a thing that did not happen.
 type Findings struct {
-	// Needless lists the steps on which reruns show that neither a finding nor the verdict depends.
-	Needless []int
-
 	facts
 	effects Effects
 
@@ -141,9 +139,7 @@ func (f *Findings) Harms() (harms []*Episode) {
 		}
 	}
 	if f.gaps != nil {
-		for _, finding := range f.gaps.stated() {
-			addNearFaults(finding)
-		}
+		addNearFaults(f.gaps.stated)
 	}
 	if f.stale != nil {
 		addNearFaults(f.stale.lagging)

@@ -1,14 +1,15 @@
 // Package narrative records the facts of a run, and says what happened in a few statements. It links no database.
 //
-// Every traced run keeps a Record, which verdicts and all reports read. A Log adds what only statements need.
+// Every traced run keeps a Record, which verdicts and all reports read. A Log adds what only statements need, and
+// a Transcript every event in words. Record.See is their only listener.
 // Three passes follow:
 //
 //  1. Detect derives Findings from those two, the history and the design's MarkMeanings. They have no text.
 //  2. Package harness/rerun optionally gives each Episode of harm its Cause.
 //  3. A writer puts the findings into words, as Statements or as Highlights. The Chart needs no cause.
 //
-// There is at most one Statement of each Kind, except that stalls with different causes each have their own. What did not happen is left out, and so is what the run does
-// not prove. The final power cut, which ends every run, is named apart or left out.
+// A Statement has facts from the record, and at most a cause that reruns have shown. What did not happen is left out, and so is
+// what the run does not prove. The final power cut, which ends every run, is named apart or left out.
 //
 // This package is not supported API and may change in any release.
 //
@@ -16,7 +17,7 @@
 //
 // An episode is clearly smaller in a rerun if a stall is half as long there, or is shorter by 50 ms and 5%, if a quarter of the events remain,
 // or if one of the servers that a statement names lacks the event.
-// A statement says "because of" the steps of a Cause. If that is not known, it says "during" the steps that were active.
+// A statement says "because of" only if each of its episodes has a Cause, without whose steps at most half of the episode remains.
 //
 // # Writes
 //
@@ -31,32 +32,27 @@
 // UntestedSteps: steps that began before the workload's first operation, or while no client had operations left
 // (during_setup, without_clients).
 //
-// Stall: the whole gap between two successive acknowledged writes, if clients waited for the writer in it. The first gap
-// begins with the run. The last one ends with the workload, and its text says that commits did not resume. The longest
-// stall is described, with the servers that were down together for most of it, and with the time for which clients waited
-// if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
-// The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a running server to have waited for.
-// It leaves out servers that a step took down if reruns show that step not to be a cause.
-// If the clients' timeout outlasted those servers' absence, it names that.
-// The first statement's stalls and total_ns count all stalls of the run. It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
+// Stall: the time between two successive acknowledged writes in which clients had requests outstanding (stalls, longest_ns, total_ns).
+// The first statement's numbers count all stalls of the run. A request is a write, an unanswered read, or an attempt to connect.
+// A client has none while it thinks, sleeps, has finished, is down or is paused, nor before the workload's first operation.
 //
-// Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and
-// while it fails to connect to the writer; not while it thinks, sleeps, has finished, is down or is paused, nor before the run's
-// first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for the run's limit, or ten
-// writes must have failed over that time. The limit is ten times the median latency of the commits that met no fault, and
+// A series of requests may have pauses of up to 50 ms, or 200 ms between attempts to connect. It is a stall if clients waited for the
+// run's limit in it, or if ten writes failed over that time. The limit is ten times the median latency of the commits that met no fault, and
 // at least four times their 90th percentile. Away from every fault it is five times as long, because healthy servers pause too.
 // It is at most 100 ms if the first writer was down or paused for half of the gap, and at most the clients' timeout
 // (or ten median latencies) if a design's mark shows that a server waited in it.
+//
+// The details follow the requests to their server, which was down, paused or restarting, or else name their wait event.
+// A wait for storage is followed to the server's own disk, or to those of the design's other servers that were down, paused,
+// cut off or waiting for a disk. Each wait must have lasted for more than half of the stall.
 //
 // Slowdown: ten or more answers that each took half of that limit, with at most two faster ones in a row between them.
 // Near a fault, it is also ten answers that took twice the median latency, with at most eight faster ones in a row, if the
 // throughput fell by a quarter. It must last four times their median latency, and so must a stall within one of the first sort
 // (slowdowns, longest_ns, median_ns, usual_ns).
 //
-// ReadOutage: as Stall, for reads on replicas and on the writer, whose limit is at least that of commits;
-// the first statement's longest_ns is the longer of the two. If clients waited for less than
-// three quarters of the gap, it lasts only from their first wait to their last. Without a stall, failed reads are
-// stated if a fault was active (failed, and the numbers of Stall).
+// ReadOutage: as Stall, for reads on replicas and on the writer, whose limit is at least that of commits.
+// Failed reads are stated if reads stalled or a fault was active (failed, and the numbers of Stall).
 //
 // RefusedWrites: writes that a running server aborted, other than in a conflict (refused).
 //
@@ -96,6 +92,6 @@
 // SlowestCommit: the acknowledged write with the longest time from its call to its return. Ops is that write
 // (commits, slowest_ns, median_ns).
 //
-// Reading route: record.go, system.go, statement.go, log.go; detect.go, finding.go, pace.go, flow.go, and one file
-// for each other kind; write.go, highlights.go, chart.go.
+// Reading route: record.go, system.go, statement.go, log.go; detect.go, finding.go, pace.go, flow.go, waits.go, and one file
+// for each other kind; write.go, highlights.go, chart.go; timeline.go and transcript.go.
 package narrative

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"tornpage/checkers"
-	"tornpage/faults"
 )
 
 // Handover is a failover: one server has taken over from another.
@@ -34,13 +33,6 @@ func (r *Record) Failovers() (all []Handover) {
 
 	commits := r.Commits()
 	for _, o := range r.outages() {
-		for _, s := range r.Steps {
-			// A server that was paused exits only once it finds itself excluded.
-			if s.Action == (faults.Pause{Host: o.Process}) && (span{s.From, s.To + 2*aftermath}).contains(o.from) {
-				o.from = s.From
-			}
-		}
-
 		hasPeers := func(role Role) bool { return len(role.Servers) > 1 && slices.Contains(role.Servers, o.Process) }
 		during := func(op *checkers.Op) bool { return o.from < op.Start && op.End < o.to && !r.AfterFinalCrash(op.Return) }
 

@@ -26,9 +26,18 @@ func (s Step) span() span { return span{s.From, s.To} }
 // IsFault reports whether the step is a fault, and not a cure or an operator's action.
 func (s Step) IsFault() bool { return len(s.Action.Kinds()) > 0 }
 
+// Lane returns the disk, process or machine that the step affects. For a link, that is its receiver.
+func (s Step) Lane() string {
+	info := faults.Describe(s.Action)
+	if info.Disk != "" {
+		return info.On.Name + "/" + info.Disk
+	}
+	return cmp.Or(info.Peer.Name, info.On.Name)
+}
+
 // isCure reports whether the step only ends faults.
 func (s Step) isCure() bool {
-	return !s.IsFault() && faults.Describe(s.Action).Wording == nil && !isSwitchover(s.Action)
+	return !s.IsFault() && faults.Describe(s.Action).Sentence == nil && !isSwitchover(s.Action)
 }
 
 // endOf returns when a step ceased to be active. A crash that the plan does not end lasts until its victims restart.
@@ -69,33 +78,17 @@ func isSwitchover(action faults.Action) bool {
 	return ok
 }
 
-// aftermath is how long after its end a fault is still named. A gap, for example, shows only once WAL arrives again.
+// aftermath is how long after its end a fault still counts as near. A gap, for example, shows only once WAL arrives again.
 const aftermath = 100 * time.Millisecond
 
-// activeIn returns the steps that were active in any of the spans or up to lead before, and how many spans had one.
-// Those that began nearest to the first span come first, because they are its most likely cause.
-func (r *facts) activeIn(spans []span, lead time.Duration) (steps []Step, affected int) {
-	if len(spans) == 0 {
-		return nil, 0
-	}
-
-	nearest := slices.SortedStableFunc(slices.Values(r.faults), func(a, b Step) int {
-		return cmp.Compare((a.From - spans[0].from).Abs(), (b.From - spans[0].from).Abs())
-	})
-
-	hit := map[int]bool{}
-	for _, f := range nearest {
-		for i, s := range spans {
-			if !f.span().overlaps(span{s.from - lead, s.to}) {
-				continue
-			}
-			hit[i] = true
-			if !slices.ContainsFunc(steps, func(other Step) bool { return other.Action.String() == f.Action.String() }) {
-				steps = append(steps, f)
-			}
+// activeIn returns the actions of the faults that were active in a span, or had just ended.
+func (r *facts) activeIn(s span) (actions []string) {
+	for _, f := range r.faults {
+		if f.span().overlaps(span{s.from - aftermath, s.to}) {
+			actions = union(actions, []string{f.Action.String()})
 		}
 	}
-	return steps, len(hit)
+	return actions
 }
 
 // isNearFault reports whether a fault that can delay anything was active in a span, or had just ended.
@@ -130,4 +123,16 @@ func (r *Record) FaultsAt(event uint64) (active []string) {
 	}
 	slices.Sort(active)
 	return slices.Compact(active)
+}
+
+// Faults returns the steps that were faults, in order of their start. Each ends with the run at the latest.
+func (r *Record) Faults() (all []Step) {
+	for _, s := range r.Steps {
+		if s.IsFault() {
+			s.To = min(s.To, r.End.At)
+			all = append(all, s)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Step) int { return cmp.Compare(a.Event, b.Event) })
+	return all
 }

@@ -2,6 +2,7 @@ package narrative
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -28,7 +29,7 @@ type Episode struct {
 	finding *Finding
 }
 
-// Cause has the numbers of the steps on which an Episode depends. It may have none.
+// Cause has the numbers of the steps on which an Episode depends.
 type Cause struct {
 	Needed []int // without any one of these, the episode disappears or shrinks
 	Spare  []int // beside those, some of these suffice
@@ -119,6 +120,23 @@ func (f *Finding) episodesWith(spans ...span) []*Episode {
 	})
 }
 
+// causeOf returns the cause of the occurrences in some spans, or nil unless all of them have one.
+func (f *Finding) causeOf(spans ...span) (all *Cause) {
+	for _, e := range f.episodesWith(spans...) {
+		switch {
+		case e.Cause == nil:
+			return nil
+		case all == nil || reflect.DeepEqual(all, e.Cause):
+			all = e.Cause
+		case all.Spare != nil || e.Cause.Spare != nil: // what suffices for one episode need not for all
+			return nil
+		default:
+			all = &Cause{Needed: union(all.Steps(), e.Cause.Needed)}
+		}
+	}
+	return all
+}
+
 // ShareIn returns how much of the episode a rerun has, from 0 to 1.
 func (e *Episode) ShareIn(rerun Effects) float64 {
 	// A stall that is still in its place is measured there, so that a longer end does not make up for a later start.
@@ -134,6 +152,21 @@ func (e *Episode) ShareIn(rerun Effects) float64 {
 		}
 	}
 	return min(1, float64(size)/float64(e.size))
+}
+
+// RemainderIn is ShareIn, except that it compares only the longest occurrences of a stall or a slowdown. Many short stalls are no long one.
+func (e *Episode) RemainderIn(rerun Effects) float64 {
+	if !e.finding.isLength {
+		return e.ShareIn(rerun)
+	}
+
+	longestIn := func(occurrences []span) (longest time.Duration) {
+		for _, s := range occurrences {
+			longest = max(longest, s.overlap(e.span))
+		}
+		return longest
+	}
+	return float64(longestIn(rerun[e.finding.name])) / float64(max(longestIn(e.finding.spans), 1))
 }
 
 // Margin returns by what share an episode must shrink to be clearly smaller. The package comment has the rule.

@@ -18,22 +18,9 @@ type flow struct {
 
 	stops     []stop
 	slowdowns []slowdown
-	failure   string // a typical error of the reads that failed
+	failure   string // one error of the reads that failed
 
 	stopping, slowing, failing *Finding
-}
-
-func longestStop(stops []stop) stop {
-	return slices.MaxFunc(stops, func(a, b stop) int { return cmp.Compare(a.length(), b.length()) })
-}
-
-// stopsIn returns the stops of an episode.
-func (f *flow) stopsIn(e *Episode) []stop {
-	return slices.DeleteFunc(slices.Clone(f.stops), func(s stop) bool { return !e.contains(s.from) || !e.contains(s.to) })
-}
-
-func (f *flow) longestSlowdown() slowdown {
-	return slices.MaxFunc(f.slowdowns, func(a, b slowdown) int { return cmp.Compare(a.length(), b.length()) })
 }
 
 // failures returns the spans of the reads that failed.
@@ -61,9 +48,9 @@ func (d *detector) findFlows() (commits, replicaReads, writerReads flow) {
 		commits.least, replicaReads.least, writerReads.least = o.commitFlow.least, o.replicaFlow.least, o.queryFlow.least
 	}
 
-	d.judge(&commits, "commits", false)
-	d.judge(&replicaReads, "replica reads", true)
-	d.judge(&writerReads, "writer reads", true)
+	d.judge(&commits, "commits")
+	d.judge(&replicaReads, "replica reads")
+	d.judge(&writerReads, "writer reads")
 	return commits, replicaReads, writerReads
 }
 
@@ -87,9 +74,9 @@ func (d *detector) healthyPace(answers []answer) pace {
 }
 
 // judge finds the stops and slowdowns of a flow.
-func (d *detector) judge(f *flow, name string, isRead bool) {
+func (d *detector) judge(f *flow, name string) {
 	slices.SortStableFunc(f.waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
-	f.stops, f.slowdowns = f.findDisruptions(span{d.startupEnd(), d.cutAt}, func(s span) time.Duration {
+	f.stops, f.slowdowns = f.findDisruptions(span{d.firstOperation(), d.cutAt}, func(s span) time.Duration {
 		least := calmFactor * f.least
 		if d.original != nil { // what falls just below the limit, or has lost its fault, has not disappeared
 			least = f.least / 2
@@ -107,12 +94,7 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 	})
 
 	var stopped, slowed []span
-	for i := range f.stops {
-		// Some workloads read so rarely that the gap between two answers would overstate the stop.
-		s := &f.stops[i]
-		if isRead && s.mostlyIdle() && s.resumed {
-			s.span = s.waiting
-		}
+	for _, s := range f.stops {
 		stopped = append(stopped, s.span)
 	}
 	for _, s := range f.slowdowns {
@@ -137,16 +119,12 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 
 // isMarkedWait reports whether a design's mark shows that a server began to wait in a span, or just before.
 func (d *facts) isMarkedWait(s span) bool {
-	return slices.ContainsFunc(d.Log.waits, func(m reachedMark) bool { return m.Event == Waited && span{s.from - longestPause, s.to}.contains(m.at) })
+	return slices.ContainsFunc(d.Log.waits, func(m reachedMark) bool { return span{s.from - longestPause, s.to}.contains(m.at) })
 }
 
 // isAbsent reports whether a server was down or paused for half of a span.
 func (d *facts) isAbsent(server string, s span) bool {
-	isDown := func(o outage) bool { return o.Process == server && o.overlap(s) > s.length()/2 }
-	isPaused := func(f Step) bool {
-		return f.Action == (faults.Pause{Host: server}) && s.overlap(f.span()) > s.length()/2
-	}
-	return slices.ContainsFunc(d.outages, isDown) || slices.ContainsFunc(d.faults, isPaused)
+	return d.downFor(server, s)+d.pausedFor(server, s) > s.length()/2
 }
 
 func (d *detector) commitTraffic() (f flow) {
@@ -161,7 +139,7 @@ func (d *detector) commitTraffic() (f flow) {
 		if d.IsWrite(op) {
 			f.waits = append(f.waits, d.waitFor(op))
 		} else if unanswered && !d.onReplica(op) { // a client that is stuck in a read cannot write either
-			f.waits = append(f.waits, wait{span: d.waitFor(op).span})
+			f.waits = append(f.waits, wait{span: d.waitFor(op).span, server: op.Host})
 		}
 	}
 	return f
@@ -205,14 +183,6 @@ func (d *detector) answersOf(ops []*checkers.Op) (answers []answer) {
 	return answers
 }
 
-// startupEnd returns the time of the first write or fault. Until then, clients wait only for servers that start as usual.
-func (d *detector) startupEnd() time.Duration {
-	if len(d.writes) == 0 {
-		return d.firstFault()
-	}
-	return min(d.writes[0].Start, d.firstFault())
-}
-
 // awakeParts returns the parts of an operation between its client's own sleeps.
 func (d *detector) awakeParts(op *checkers.Op) (parts []span) {
 	rest, sleeps := d.duration(op), d.Log.sleeps[op.Worker]
@@ -237,7 +207,7 @@ func (d *detector) waitFor(op *checkers.Op) wait {
 	if op.Outcome == checkers.Aborted && !failed && waited.length() < longestPause {
 		failed, waited.from = waited.length() >= longestPause/5, waited.to
 	}
-	return wait{span: d.whileRunning(d.ClientName(op.Worker), waited), failed: failed}
+	return wait{span: d.whileRunning(d.ClientName(op.Worker), waited), failed: failed, server: op.Host}
 }
 
 // longestSilence returns the longest part of an operation in which its client was awake and received nothing.
@@ -284,7 +254,6 @@ func (d *detector) whileRunning(client string, s span) span {
 type slowestCommit struct {
 	op     *checkers.Op
 	median time.Duration
-	waits  []serverWait // if it is an outlier
 }
 
 func (d *detector) findSlowestCommit() *slowestCommit {
@@ -293,9 +262,5 @@ func (d *detector) findSlowestCommit() *slowestCommit {
 	}
 
 	sorted := slices.SortedStableFunc(slices.Values(d.commits), func(a, b *checkers.Op) int { return cmp.Compare(a.End-a.Start, b.End-b.Start) })
-	s := &slowestCommit{op: sorted[len(sorted)-1], median: d.duration(sorted[len(sorted)/2]).length()}
-	if took := d.duration(s.op); took.length() >= stopLatencies/2*s.median {
-		s.waits = d.findServerWaits(took, d.Log.waits)
-	}
-	return s
+	return &slowestCommit{op: sorted[len(sorted)-1], median: d.duration(sorted[len(sorted)/2]).length()}
 }

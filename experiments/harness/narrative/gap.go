@@ -25,8 +25,7 @@ type catchUp struct {
 type logGaps struct {
 	filled, unfilled, resends []catchUp
 
-	all     *Finding
-	fetches map[string]*Finding // the filled gaps, by server
+	stated *Finding // the gaps of the server with the largest filled one, or all if none was filled
 }
 
 func (d *detector) findLogGaps() *logGaps {
@@ -49,31 +48,15 @@ func (d *detector) findLogGaps() *logGaps {
 		return nil
 	}
 
-	g.all, g.fetches = d.count("gaps", spans), map[string]*Finding{}
+	// A rerun may have another largest gap, so it needs the findings of every server.
+	g.stated = d.count("gaps", spans)
 	for _, c := range g.filled {
 		own := slices.DeleteFunc(slices.Clone(g.filled), func(other catchUp) bool { return other.process != c.process })
-		g.fetches[c.process] = d.count(c.process+" caught up", spansOf(own))
+		if fetches := d.count(c.process+" caught up", spansOf(own)); c.process == g.largest().process {
+			g.stated = fetches
+		}
 	}
 	return g
-}
-
-// stated returns the findings that a statement explains.
-func (g *logGaps) stated() []*Finding {
-	if g.filled == nil {
-		return []*Finding{g.all}
-	}
-	findings := []*Finding{g.fetches[g.largest().process]}
-	if other, exists := g.otherServer(); exists {
-		findings = append(findings, g.fetches[other.process])
-	}
-	return findings
-}
-
-// otherServer returns the first filled gap of another server than that of the largest.
-func (g *logGaps) otherServer() (catchUp, bool) {
-	largest := g.largest()
-	i := slices.IndexFunc(g.filled, func(c catchUp) bool { return c.process != largest.process })
-	return g.filled[max(i, 0)], i >= 0
 }
 
 // largest returns the filled gap with the most records.

@@ -15,25 +15,16 @@ type highlight struct {
 	isEssential bool // its first line appears even if there is no room
 }
 
-// isEssential reports whether a statement tells of a loss, a failover, a stop, a slowdown, a torn page, a WAL gap or a stale read.
+// isEssential reports whether a statement tells of a loss, a failover, a stop, a slowdown, a torn page, a WAL gap, a stale read or an untested step.
 func (s Statement) isEssential() bool {
-	return slices.Contains([]Kind{LostCommits, Failover, Slowdown, TornPages, LogGap, StaleReads}, s.Kind) || s.Numbers["stalls"] > 0
+	return slices.Contains([]Kind{LostCommits, Failover, Slowdown, TornPages, LogGap, StaleReads, UntestedSteps}, s.Kind) || s.Numbers["stalls"] > 0
 }
 
-// The ranks of a highlight's lines. Where there is too little room, the lowest go first.
-const (
-	otherDetail = iota
-	otherSentence
-	essentialDetail
-	furtherSentence // an essential one, of a kind that has an earlier one
-	firstSentence
-)
-
-// topics name the kinds of essential sentences. The first ones are the last to go.
+// topics are the kinds of highlight with their names. Where there is too little room, the first ones are the last to go.
 var topics = []topic{
 	{LostCommits, "lost commits"}, {Stall, "commit stalls"}, {Failover, "failovers"}, {TornPages, "torn pages"},
-	{UntestedSteps, "untested steps"}, {ServerEvents, "exits or full disks"}, {Slowdown, "slowdowns"},
-	{ReadOutage, "read stalls"}, {StaleReads, "stale reads"}, {LogGap, "WAL gaps"},
+	{UntestedSteps, "untested steps"}, {ServerEvents, "server events"}, {Slowdown, "slowdowns"}, {RefusedWrites, "refused writes"},
+	{ReadOutage, "read outages"}, {StaleReads, "stale reads"}, {LogGap, "WAL gaps"}, {Anomalies, "anomalies"}, {UnknownWrites, "unknown outcomes"},
 }
 
 type topic struct {
@@ -41,37 +32,52 @@ type topic struct {
 	name string
 }
 
-// line is one line of a highlight.
+// line is one line of a highlight. Where there is too little room, the lowest rank goes first.
 type line struct {
 	text        string
 	rank, topic int
 }
 
-// Highlights returns the lines that a reader should see, in time order, each sentence after its time. They leave out
-// what the chart shows, the errors that a failed check quotes, and what does not fit into so many lines.
-// If that is essential, a last line names it.
-// Nobody expects each step of a generated plan to meet the clients, so those that did not are left out too.
-func (f *Findings) Highlights(room int, isGenerated bool) []string {
-	all := slices.DeleteFunc(f.write().highlights, func(h highlight) bool { return isGenerated && h.Kind == UntestedSteps })
-	byWeight := slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b highlight) int { return cmp.Compare(a.From, b.From) })
+// The ranks.
+const (
+	otherDetail = iota
+	otherSentence
+	essentialDetail
+	firstError      // of the first essential server event
+	furtherSentence // an essential one, of a kind that has an earlier one
+	firstSentence
+)
 
-	width := 0
+// Highlights returns the lines that a reader should see, in time order, each sentence after its time. It leaves out the statements
+// that skips selects, and what does not fit into so many lines. If that is essential, a last line names it.
+func (f *Findings) Highlights(room int, skips func(Statement) bool) []string {
+	all := slices.DeleteFunc(f.write().highlights, func(h highlight) bool { return skips(h.Statement) })
+	firstOfKind, width := map[Kind]string{}, 0
 	for _, h := range all {
-		width = max(width, len([]rune(formatTime(h.From))))
+		if width = max(width, len([]rune(formatTime(h.From)))); h.isEssential && firstOfKind[h.Kind] == "" {
+			firstOfKind[h.Kind] = h.Text
+		}
 	}
+	slices.SortStableFunc(all, func(a, b highlight) int { return cmp.Compare(a.From, b.From) })
 
 	var lines []line
 	for _, h := range all {
-		first := slices.IndexFunc(byWeight, func(other highlight) bool { return other.Kind == h.Kind && other.isEssential })
-		isFirst := first < 0 || byWeight[first].Text == h.Text
-		for i, text := range strings.Split(h.Text, "\n") {
-			at := ""
-			if i == 0 {
-				at = formatTime(h.From)
-			}
-			topic := slices.IndexFunc(topics, func(t topic) bool { return t.kind == h.Kind })
-			lines = append(lines, line{fmt.Sprintf("%*s  %s", width, at, text), h.rankOf(i, text, isFirst), topic})
+		at, rank, detailRank := formatTime(h.From), otherSentence, otherDetail
+		if firstOfKind[h.Kind] == h.Text {
+			rank = firstSentence
+		} else if h.isEssential {
+			rank = furtherSentence
+		}
+		if h.Kind == ServerEvents && rank == firstSentence {
+			detailRank = firstError
+		} else if h.isEssential && h.Kind != ReadOutage && h.Kind != StaleReads {
+			detailRank = essentialDetail
+		}
+
+		topic := slices.IndexFunc(topics, func(t topic) bool { return t.kind == h.Kind })
+		for text := range strings.SplitSeq(h.Text, "\n") {
+			lines = append(lines, line{fmt.Sprintf("%*s  %s", width, at, text), rank, topic})
+			at, rank = "", detailRank
 		}
 	}
 	return fit(lines, room)
@@ -83,7 +89,7 @@ func fit(lines []line, room int) (texts []string) {
 	for len(lines) > 0 && len(lines)+min(len(missing), 1) > room {
 		least := 0
 		for i, l := range lines {
-			if l.rank < lines[least].rank || l.rank == lines[least].rank && (l.rank < furtherSentence || l.topic >= lines[least].topic) {
+			if l.rank < lines[least].rank || l.rank == lines[least].rank && l.topic >= lines[least].topic {
 				least = i
 			}
 		}
@@ -101,20 +107,4 @@ func fit(lines []line, room int) (texts []string) {
 		texts = append(texts, "Add -v for the "+format.List(missing)+" that do not fit here")
 	}
 	return texts
-}
-
-func (h highlight) rankOf(line int, text string, isFirst bool) int {
-	switch isEssential := h.isEssential || h.Kind == UntestedSteps; {
-	case line == 0 && isEssential && isFirst:
-		return firstSentence
-	case line == 0 && isEssential, strings.HasPrefix(strings.TrimSpace(text), otherEpisode):
-		return furtherSentence
-	case line == 0:
-		return otherSentence
-	case h.Kind == ServerEvents && isEssential && isFirst: // why a server stopped matters more than another stall of reads
-		return furtherSentence
-	case h.isEssential && h.Kind != ReadOutage && h.Kind != StaleReads:
-		return essentialDetail
-	}
-	return otherDetail
 }

@@ -26,8 +26,11 @@ type reachedMark struct {
 }
 
 // Log adds to a Record the details that only statements need, and that hunts do without. It changes nothing in the run.
-// The runner calls See for every event, and Close before Record.Finish. The other methods accept a nil Log.
+// The methods that designs and workloads call accept a nil Log.
 type Log struct {
+	Sample          func() // optional; it is called at every event, and may call Waits
+	TimesEveryEvent bool   // lets TimeOf know every event
+
 	record   *Record
 	world    *sim.World
 	meanings map[uint64]MarkMeaning // by sim.MarkKey
@@ -41,23 +44,18 @@ type Log struct {
 	pages       *pagehistory.History
 	actions     []reachedMark
 
-	isClient       func(process string) bool
+	isClient       []bool                     // by the index of a process
 	received       map[string][]time.Duration // by client: when messages arrived
 	expectedAborts map[int][]time.Duration    // by worker
 	refusals       map[refusal]string
 	sleeps         map[int][]span // by worker
-	sessionWaits   map[SessionWait][]span
+	sampled        map[Wait][]span
+	silences       map[link][]span          // from a message that is sent to the next one that arrives
 	keptFor        map[string]func() string // by process
 }
 
-// SessionWait is what a session of a server was waiting for: a lock if it has a Holder, and otherwise a Resource.
-type SessionWait struct {
-	Process string
-	// Resource completes "waited for": "the WAL disk", "a write quorum".
-	Resource string
-	// Statement waits for a lock that Holder has, or is ahead in the queue for. Event is its wait event.
-	Statement, Holder, Event string
-}
+// link is one direction between two servers.
+type link struct{ from, to string }
 
 // refusal identifies an operation by its worker and its end.
 type refusal struct {
@@ -79,36 +77,71 @@ func NewLog(r *Record, pages *pagehistory.History, isClient func(string) bool) *
 	}
 	pages.Attach(r.world, r.PageAt)
 
-	l := &Log{record: r, world: r.world, pages: pages, isClient: isClient, meanings: map[uint64]MarkMeaning{}}
+	l := &Log{record: r, world: r.world, pages: pages, meanings: map[uint64]MarkMeaning{}}
 	l.received, l.expectedAborts, l.refusals = map[string][]time.Duration{}, map[int][]time.Duration{}, map[refusal]string{}
-	l.sleeps, l.sessionWaits, l.keptFor = map[int][]span{}, map[SessionWait][]span{}, map[string]func() string{}
+	l.sleeps, l.sampled, l.silences, l.keptFor = map[int][]span{}, map[Wait][]span{}, map[link][]span{}, map[string]func() string{}
+	for _, process := range r.Processes {
+		l.isClient = append(l.isClient, isClient(process))
+	}
 	for name, meaning := range r.Marks {
 		l.meanings[sim.MarkKey(name)] = meaning
 	}
+	r.log = l
 	return l
 }
 
-// See records one event of the trace.
-func (l *Log) See(e *trace.Event) {
+func (l *Log) see(e *trace.Event) {
+	if l.Sample != nil {
+		l.Sample()
+	}
+	if l.TimesEveryEvent || e.Kind == trace.Fault || e.Kind == trace.Kill || e.Kind == trace.PowerOff || e.Kind == trace.Exit {
+		l.Stamp()
+	}
 	l.pages.See(e)
+
 	switch e.Kind {
-	case trace.Deliver:
-		if process := l.world.ProcessOf(e.Who); l.isClient(process) {
-			l.received[process] = append(l.received[process], l.world.Now())
+	case trace.Send, trace.Deliver:
+		l.seeMessage(e)
+	case trace.Boot: // what its previous boot had sent or awaited says nothing now
+		process := l.world.ProcessOf(e.Who)
+		for way, spans := range l.silences {
+			if len(spans) > 0 && (way.from == process || way.to == process) {
+				spans[len(spans)-1].to = min(spans[len(spans)-1].to, l.world.Now())
+			}
 		}
 	case trace.Exit:
 		l.noteFullDisks(l.world.ProcessOf(e.Who))
 	case trace.Mark:
 		if meaning, ok := l.meanings[e.Data]; ok {
-			l.reach(reachedMark{meaning, int64(e.N), l.world.Now(), l.world.ProcessOf(e.Who)})
+			l.Reached(l.world.ProcessOf(e.Who), meaning)
 		}
 	}
 }
 
-// Close is called before the world is closed.
-func (l *Log) Close() {
-	if l != nil {
-		l.pages.Settle()
+// seeMessage notes when clients get answers, and for how long the messages between two servers do not arrive.
+func (l *Log) seeMessage(e *trace.Event) {
+	own, peer, now := l.record.Processes[e.Who-1], l.record.Processes[e.A], l.world.Now()
+	if l.isClient[e.Who-1] && e.Kind == trace.Deliver {
+		l.received[own] = append(l.received[own], now)
+	}
+	if l.isClient[e.Who-1] || l.isClient[e.A] {
+		return
+	}
+
+	const shortestSilence = 5 * time.Millisecond
+	way := link{own, peer}
+	if e.Kind == trace.Deliver {
+		way = link{peer, own}
+	}
+	spans := l.silences[way]
+	last := len(spans) - 1
+	switch isOpen := last >= 0 && spans[last].to == forever; {
+	case e.Kind == trace.Send && !isOpen:
+		l.silences[way] = append(spans, span{now, forever})
+	case e.Kind == trace.Deliver && isOpen && now-spans[last].from < shortestSilence:
+		l.silences[way] = spans[:last]
+	case e.Kind == trace.Deliver && isOpen:
+		spans[last].to = now
 	}
 }
 
@@ -122,6 +155,7 @@ func (l *Log) Stamp() {
 // Unreachable records that a client could not reach the writer or a replica between two times.
 func (l *Log) Unreachable(client string, isReplica bool, from, to time.Duration) {
 	if l != nil {
+		l.Stamp()
 		l.unreachable = append(l.unreachable, attempt{client, isReplica, span{from, to}})
 	}
 }
@@ -147,13 +181,13 @@ func (l *Log) Sleeps(worker int, length time.Duration) {
 	}
 }
 
-// SessionWaited records that a session has waited from some time until now.
-func (l *Log) SessionWaited(w SessionWait, since time.Duration) {
-	spans, now := l.sessionWaits[w], l.world.Now()
+// Waits records that a wait has gone on from some time until now.
+func (l *Log) Waits(w Wait, since time.Duration) {
+	spans, now := l.sampled[w], l.world.Now()
 	if last := len(spans) - 1; last >= 0 && spans[last].to >= since {
 		spans[last].to = now
 	} else {
-		l.sessionWaits[w] = append(spans, span{since, now})
+		l.sampled[w] = append(spans, span{since, now})
 	}
 }
 
@@ -164,26 +198,11 @@ func (l *Log) KeepsWAL(process string, keptFor func() string) {
 	}
 }
 
-// Acted stands for such a mark, where a design observes that from outside of its server.
-func (l *Log) Acted(process, source string) {
-	if l != nil {
-		l.actions = append(l.actions, reachedMark{MarkMeaning{Acted, source}, int64(l.world.Event()), l.world.Now(), process})
-	}
-}
+// Acted is Reached for a server that did what source says.
+func (l *Log) Acted(process, source string) { l.Reached(process, MarkMeaning{Acted, source}) }
 
 // Intervened is Acted for something that a reader must see, such as the repair that ends an outage.
-func (l *Log) Intervened(process, source string) {
-	if l.Acted(process, source); l != nil {
-		l.actions[len(l.actions)-1].Event = intervened
-	}
-}
-
-// GapClosed stands for a LogGapClosed mark, where a design observes that from outside of its server.
-func (l *Log) GapClosed(process string) {
-	if l != nil {
-		l.reach(reachedMark{MarkMeaning{Event: LogGapClosed}, int64(l.world.Event()), l.world.Now(), process})
-	}
-}
+func (l *Log) Intervened(process, source string) { l.Reached(process, MarkMeaning{intervened, source}) }
 
 // Waited records what a standby has waited for instead of being promoted. That explains a stall, but delays no answer.
 func (l *Log) Waited(process, source string) {
@@ -225,7 +244,23 @@ func (l *Log) LastEventAt(at time.Duration) int64 {
 	return l.clock[later].Event - 1
 }
 
-func (l *Log) reach(m reachedMark) {
+// eventAt returns the first event from a time on for which Stamp was called.
+func (l *Log) eventAt(at time.Duration) int64 {
+	i := sort.Search(len(l.clock), func(i int) bool { return l.clock[i].At >= at })
+	if i == len(l.clock) {
+		return l.record.End.Event
+	}
+	return max(l.clock[i].Event, 1)
+}
+
+// Reached stands for a mark with some meaning. A design calls it for what it observes from outside of its server.
+func (l *Log) Reached(process string, meaning MarkMeaning) {
+	if l == nil {
+		return
+	}
+	l.Stamp()
+	m := reachedMark{meaning, int64(l.world.Event()), l.world.Now(), process}
+
 	switch m.Event {
 	case PageDamaged:
 		l.pages.Damaged()
@@ -235,13 +270,11 @@ func (l *Log) reach(m reachedMark) {
 		l.pages.Replaced(m.process, pagehistory.Rebuilt, "")
 	case PagesRestored:
 		l.pages.Replaced(m.process, pagehistory.Restored, m.Source)
-	case Acted:
+	case Acted, intervened:
 		l.noteFullDisks(m.process)
 		l.actions = append(l.actions, m)
 	case Waited:
 		l.noteFullDisks(m.process)
-		fallthrough
-	case LogFlushed:
 		l.waits = append(l.waits, m)
 	default:
 		l.marks = append(l.marks, m)

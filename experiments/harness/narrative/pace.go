@@ -9,12 +9,13 @@ import (
 
 // The limits in the package comment's definition of a stop and a slowdown.
 const (
-	stopLatencies = 10   // times the median latency
-	stopTails     = 4    // times the 90th percentile
-	calmFactor    = 5    // how much more it takes away from every fault
-	leastAnswers  = 10   // that are slow or have failed in a row
-	leastLoss     = 0.25 // of the throughput, in a mild slowdown
-	longestPause  = 50 * time.Millisecond
+	stopLatencies  = 10   // times the median latency
+	stopTails      = 4    // times the 90th percentile
+	calmFactor     = 5    // how much more it takes away from every fault
+	leastAnswers   = 10   // that are slow or have failed in a row
+	leastLoss      = 0.25 // of the throughput, in a mild slowdown
+	longestPause   = 50 * time.Millisecond
+	longestBackoff = 200 * time.Millisecond
 )
 
 // answer is an operation that succeeded.
@@ -26,8 +27,9 @@ type answer struct {
 // wait is a time during which a client waited for a server.
 type wait struct {
 	span
-	failed   bool // it is that of an operation, which did not commit
-	connects bool // it is an attempt to connect
+	failed   bool   // it is that of an operation, which did not commit
+	connects bool   // it is an attempt to connect
+	server   string // to which its request went, if that is known
 }
 
 // traffic is the operations of one sort: commits, or the reads on one kind of server.
@@ -54,16 +56,13 @@ func paceOf(answers []answer) pace {
 // shortestStop returns for how long clients must wait, near a fault, before that counts as a stop.
 func (p pace) shortestStop() time.Duration { return max(stopLatencies*p.median, stopTails*p.tail) }
 
-// stop is the time between two successive answers, if clients waited for long enough in it.
-// The first such gap begins with the run, and the last one ends with the workload.
+// stop is a stall: the time between two successive answers in which clients had requests outstanding.
+// Its span reaches from the first of those requests to the last.
 type stop struct {
 	span
 	resumed bool          // an answer ends it
-	waited  time.Duration // how long clients waited for the server in it
-	waiting span          // from the first of those waits to the last
+	waited  time.Duration // the part of the span in which requests were outstanding
 }
-
-func (s stop) mostlyIdle() bool { return s.waited < s.length()*3/4 }
 
 // slowdown is a span in which nearly all answers were slow, or so many that the throughput fell.
 type slowdown struct {
@@ -93,8 +92,9 @@ func (t traffic) findDisruptions(within span, limit func(span) time.Duration) (s
 				least = max(least, stopTails*slow.median)
 			}
 		}
-		if gap.measure(span{max(gap.from, within.from), min(gap.to, within.to)}, t.waits, least) {
-			stops = append(stops, gap)
+		if s, isStop := findStop(span{max(gap.from, within.from), min(gap.to, within.to)}, t.waits, least); isStop {
+			s.resumed = gap.resumed
+			stops = append(stops, s)
 		}
 	}
 	return stops, slowdowns
@@ -144,13 +144,13 @@ func (t traffic) findMildSlowdowns(usual pace, known []span, loss float64, count
 	})
 }
 
-// measure sets how long clients waited in a part of the gap, including short pauses, and reports whether that makes it a stop.
-func (s *stop) measure(gap span, waits []wait, least time.Duration) (stopped bool) {
+// findStop returns the part of a gap in which clients waited for long enough, if there is one.
+func findStop(gap span, waits []wait, least time.Duration) (s stop, isStop bool) {
 	if gap.length() < least {
-		return false
+		return s, false
 	}
 
-	// A period is a series of waits with only short pauses between them.
+	// A period is a series of waits with only short pauses between them, as when a client retries.
 	type period struct {
 		span
 		waited time.Duration
@@ -164,8 +164,8 @@ func (s *stop) measure(gap span, waits []wait, least time.Duration) (stopped boo
 		}
 		from, to := max(w.from, gap.from), min(w.to, gap.to)
 
-		// Between two failures to connect, a client that thinks or uses the other server still cannot reach this one.
-		if w.connects && wasConnecting {
+		// A client backs off for longer between two failures to connect.
+		if w.connects && wasConnecting && from-periods[len(periods)-1].to <= longestBackoff {
 			from = min(from, periods[len(periods)-1].to)
 		}
 		wasConnecting = w.connects
@@ -183,10 +183,12 @@ func (s *stop) measure(gap span, waits []wait, least time.Duration) (stopped boo
 	}
 
 	for _, p := range periods {
-		s.waited += p.length()
-		s.waiting = span{periods[0].from, p.to}
-		refused := p.failed >= leastAnswers && p.length() >= least
-		stopped = stopped || p.waited >= least || refused
+		if isRefused := p.failed >= leastAnswers && p.length() >= least; p.waited < least && !isRefused {
+			continue
+		} else if !isStop {
+			s.from, isStop = p.from, true
+		}
+		s.to, s.waited = p.to, s.waited+p.length()
 	}
-	return stopped
+	return s, isStop
 }

@@ -31,6 +31,7 @@ type Record struct {
 	End        Instant
 
 	Transcript *Transcript // nil unless somebody will read the events
+	log        *Log        // nil unless the run will have statements
 
 	world    *sim.World
 	machines []string
@@ -91,8 +92,11 @@ func NewRecord(w *sim.World, system System, h *checkers.History, evidence Eviden
 	}
 }
 
-// See records one event of the trace.
+// See records one event of the trace. It is the only listener that reports have.
 func (r *Record) See(e *trace.Event) {
+	if r.log != nil {
+		r.log.see(e)
+	}
 	if r.Transcript != nil {
 		r.Transcript.see(e)
 	}
@@ -196,6 +200,9 @@ func (r *Record) Finish(steps []Step) {
 		return
 	}
 
+	if r.log != nil {
+		r.log.pages.Settle()
+	}
 	for i, cut := range r.PowerCuts {
 		r.PowerCuts[i].Disks = r.disksOf(cut)
 	}
@@ -235,8 +242,8 @@ func (r *Record) writesTornInBlock() []sim.TornWrite {
 	})
 }
 
-// TornByKill returns a sentence for each write that the kill of a boot tore, and reports whether one was of a data page.
-func (r *Record) TornByKill(b *Boot) (text string, torePage bool) {
+// tornByKill returns a sentence for each write that the kill of a boot tore, and reports whether one was of a data page.
+func (r *Record) tornByKill(b *Boot) (text string, torePage bool) {
 	var sentences []string
 	for _, w := range r.TornWrites {
 		if w.Process != b.Process || w.Boot != b.Number {

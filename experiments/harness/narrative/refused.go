@@ -25,7 +25,7 @@ type refusedWrites struct {
 	*Finding
 	servers []string
 	clients int
-	reason  string // a typical error
+	reason  string // one error
 }
 
 func (d *detector) findRefusedWrites() *refusedWrites {

@@ -23,13 +23,12 @@ type serverEvent struct {
 	restart time.Duration // the last one; 0 if the servers did not stop
 	finding *Finding      // nil if a step did it
 
+	isError     bool // the reason is a server's error
 	isEssential bool // the design wants it among the highlights
 }
 
+// digits matches the numbers in the names of files.
 var digits = regexp.MustCompile(`[0-9][0-9A-Fa-f/]*`)
-
-// key is the same for events that differ only in their servers, and in numbers such as LSNs.
-func (e *serverEvent) key() string { return e.what + digits.ReplaceAllString(e.reason, "#") }
 
 // findServerEvents returns the events between the first fault and the final power cut, in order.
 func (d *detector) findServerEvents() (all []*serverEvent) {
@@ -41,7 +40,7 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 
 		i := slices.IndexFunc(all, func(other *serverEvent) bool {
 			isOneLine := other.step == e.step || len(d.Steps) > MaxRerunSteps
-			return isOneLine && other.key() == e.key()
+			return isOneLine && other.what == e.what && (other.reason == e.reason || slices.Equal(other.servers, []string{server}))
 		})
 		if i < 0 {
 			i, all = len(all), append(all, &e)
@@ -54,14 +53,14 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 	verbs := map[trace.Kind]string{trace.Kill: "got killed", trace.PowerOff: "lost power", trace.Exit: exited, trace.Panic: "panicked"}
 	for _, o := range d.outages {
 		if d.IsServer(o.Process) && !d.AfterFinalCrash(o.End.Event) {
-			add(o.Process, o.from, serverEvent{what: verbs[o.EndedBy], reason: o.ExitReason(), step: o.Step, restart: o.to})
+			add(o.Process, o.from, serverEvent{what: verbs[o.EndedBy], reason: d.Reason(o.ExitReason()), isError: o.Reason != nil, step: o.Step, restart: o.to})
 		}
 	}
 	for _, exit := range d.History.Exits {
 		at := d.Log.TimeOf(exit.Event)
 		endedProcess := slices.ContainsFunc(d.outages, func(o outage) bool { return o.Process == exit.Host && o.from == at })
 		if !endedProcess && !d.AfterFinalCrash(exit.Event) {
-			add(exit.Host, at, serverEvent{what: "restarted the engine", reason: exit.Reason})
+			add(exit.Host, at, serverEvent{what: "restarted the engine", reason: d.Reason(exit.Reason), isError: true})
 		}
 	}
 	for _, m := range d.Log.actions {
@@ -110,6 +109,10 @@ const exited, diskFilled = "exited", "filled up"
 
 // noteFullDisks records, once for each disk of a process, that it has run out of space, and which files took the most.
 func (l *Log) noteFullDisks(process string) {
+	if !slices.Contains(l.record.Processes, process) {
+		return
+	}
+
 	machine := l.world.MachineOf(process)
 	for _, name := range l.world.Disks(machine) {
 		disk, _ := l.world.Disk(machine, name) // the name is the world's own

@@ -43,3 +43,11 @@ func ends(spans []span) span {
 func longest(spans []span) span {
 	return slices.MaxFunc(spans, func(a, b span) int { return cmp.Compare(a.length(), b.length()) })
 }
+
+// overlapOf returns how much of s some disjoint spans cover.
+func overlapOf(spans []span, s span) (total time.Duration) {
+	for _, one := range spans {
+		total += one.overlap(s)
+	}
+	return total
+}

@@ -26,7 +26,6 @@ type staleReads struct {
 	ownWrites int      // reads that missed a write of their own client
 	oldest    time.Duration
 	example   staleRead
-	waits     []serverWait // of the replica that was the furthest behind
 }
 
 func (d *detector) findStaleReads() *staleReads {
@@ -39,9 +38,6 @@ func (d *detector) findStaleReads() *staleReads {
 	r := &staleReads{reads: reads, ownWrites: len(ownWrites), oldest: stalest.age(), example: stalest}
 	if ownWrites != nil {
 		r.example = slices.MaxFunc(ownWrites, byAge)
-	}
-	if stalest.age() >= aftermath { // the replica may have stopped just before the write
-		r.waits = d.findServerWaits(span{stalest.write.Start - longestPause, stalest.read.End}, d.Log.waits, stalest.read.Host)
 	}
 
 	var lagging []span

@@ -26,9 +26,6 @@ const (
 	Slowdown      Kind = "slowdown"
 )
 
-// needlessSteps needs reruns, which the runs of many seeds lack, and so it has no Figure.
-const needlessSteps = Kind("needless-steps")
-
 // nextLine begins a detail of a statement.
 const nextLine = "\n  "
 
@@ -77,7 +74,10 @@ type Statement struct {
 	// From and To are the simulated times of the events that Text describes.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
-	// Faults are the plan's actions that were active then. If none was, they are those that had just ended.
+	// Event is the first of those events, for "tornpage replay --until". Server is the one that Text is about, if any.
+	Event  int64  `json:"event,omitempty"`
+	Server string `json:"server,omitempty"`
+	// Faults are the plan's actions that were active then, or had just ended. They need not be causes.
 	Faults []string `json:"faults,omitempty"`
 	// Causes are the actions that reruns have shown it to depend on.
 	Causes []string `json:"causes,omitempty"`
@@ -93,7 +93,7 @@ type Numbers map[string]int64
 // Duration returns the figure name+"_ns".
 func (n Numbers) Duration(name string) time.Duration { return time.Duration(n[name+"_ns"]) }
 
-// Statements are those of one run. Only stalls with different causes make several of one Kind, the longest first.
+// Statements are those of one run. Of several with one Kind, the first has the figures by which runs are compared.
 type Statements []Statement
 
 // Find returns the first statement of a kind. It reports false if no such thing happened.

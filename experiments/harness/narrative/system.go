@@ -27,6 +27,8 @@ type System struct {
 	CommitsAreOperations bool
 	// LossesAreKnown says that a run which passes has lost no acknowledged commit, except in its rollbacks.
 	LossesAreKnown bool
+	// Shorten removes from a server's error what reports leave out.
+	Shorten func(string) string
 	// Timeout is how long clients wait for an answer.
 	Timeout time.Duration
 }
@@ -71,8 +73,6 @@ const (
 	LogResent
 	// Waited says that the server's work has had to wait for Source.
 	Waited
-	// LogFlushed says that the writer has synced WAL on its own disk. If the durable LSN then stands still, it waits for Source.
-	LogFlushed
 	// Acted says that the server did what Source says, such as "replaced a node". A reason can follow after a colon.
 	Acted
 	intervened // see Log.Intervened

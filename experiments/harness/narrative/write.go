@@ -16,8 +16,7 @@ const MaxRerunSteps = 8
 type writer struct {
 	*Findings
 
-	noun string   // what a write is called
-	said []string // the details that earlier statements have
+	noun string // what a write is called
 
 	statements Statements
 	highlights []highlight
@@ -33,10 +32,10 @@ func (f *Findings) write() *writer {
 	}
 
 	w.writeUntestedSteps()
-	w.writeStalls()
-	w.writeSlowdown()
+	w.writeCommitStalls()
+	w.writeSlowdowns()
 	w.writeRefusedWrites()
-	w.writeReadOutage()
+	w.writeReadOutages()
 	w.writeFailovers()
 	w.writeServerEvents()
 	w.writeTears()
@@ -46,31 +45,29 @@ func (f *Findings) write() *writer {
 	w.writeUnknownWrites()
 	w.writeStaleReads()
 	w.writeSlowestCommit()
-	w.writeNeedlessSteps()
 	return w
 }
 
-// add completes a statement with a sentence and its details.
-func (w *writer) add(s Statement, clauses ...string) Statement {
+// complete gives a statement its text, which is a sentence and its details, and what follows from its times.
+func (w *writer) complete(s Statement, clauses ...string) Statement {
 	s.Text = strings.Join(clauses, nextLine)
-	w.statements = append(w.statements, s)
+	if w.Log != nil {
+		s.Event, s.Faults = w.Log.eventAt(s.From), union(s.Faults, w.activeIn(span{s.From, s.To}))
+	}
 	return s
 }
 
-// highlight is add for a statement that a reader must see.
+func (w *writer) add(s Statement, clauses ...string) {
+	w.statements = append(w.statements, w.complete(s, clauses...))
+}
+
+// highlight is add for a statement that a reader should see without asking for all.
 func (w *writer) highlight(s Statement, clauses ...string) {
-	s = w.add(s, clauses...)
-	w.highlights = append(w.highlights, highlight{s, s.isEssential()})
+	w.add(s, clauses...)
+	w.highlights = append(w.highlights, highlight{w.statements[len(w.statements)-1], s.isEssential()})
 }
 
-// unsaid removes the clauses that an earlier statement has.
-func (w *writer) unsaid(clauses []string) []string {
-	before := len(w.said)
-	w.said = union(w.said, clauses)
-	return slices.Clone(w.said[before:])
-}
-
-// locate sets a statement's times and steps to those of a finding in some spans, and returns them in words.
+// locate sets a statement's times and causes to those of a finding in some spans, and returns them in words.
 func (w *writer) locate(s *Statement, f *Finding, spans []span) string {
 	whole := hull(spans)
 	s.From, s.To = whole.from, whole.to
@@ -78,68 +75,19 @@ func (w *writer) locate(s *Statement, f *Finding, spans []span) string {
 }
 
 // explain returns a clause such as `, because of "kill db"` for the occurrences of a finding in some spans,
-// and adds the steps to s. If their cause is not known, it names the steps that were active then.
+// and adds the steps to s. It returns "" unless reruns have shown the causes of all those occurrences.
 func (w *writer) explain(s *Statement, f *Finding, spans ...span) string {
-	var all Cause
-	var total, known, explained int64
-	for _, e := range f.episodesWith(spans...) {
-		if total += e.size; e.Cause == nil {
-			continue
-		}
-
-		cause := *e.Cause
-		if known > 0 { // what suffices for one episode need not for all
-			all, cause = Cause{Needed: all.Steps()}, Cause{Needed: cause.Steps()}
-		}
-		all = Cause{union(all.Needed, cause.Needed), cause.Spare, cause.Enough}
-		if known += e.size; len(cause.Steps()) > 0 {
-			explained += e.size
-		}
-	}
-
-	// The cause of a few occurrences must not stand for more whose cause is unknown.
-	if explained < total-known || total == 0 {
-		return w.during(s, spans...)
-	}
-
-	active, _ := w.activeIn(spans, aftermath)
-	s.Faults, s.Causes = union(s.Faults, actionsOf(active)), union(s.Causes, actionsOf(w.stepsOf(all.Steps())))
-
-	// Steps cannot have caused what happened well before them.
-	whole := hull(spans)
-	isEarly := func(step Step) bool { return step.From <= whole.from+max(longestPause, whole.length()/4) }
-	switch {
-	case explained == 0 && w.isAbsent(w.FirstWriter, whole): // a slow workload has long pauses in every rerun
-		return w.during(s, spans...)
-	case explained == 0:
+	cause := f.causeOf(spans...)
+	if cause == nil {
 		return ""
-	case explained < total, !slices.ContainsFunc(w.stepsOf(all.Steps()), isEarly):
-		return ", partly because of " + w.describeCause(all)
 	}
-	return ", because of " + w.describeCause(all)
+	s.Causes = union(s.Causes, actionsOf(w.stepsOf(cause.Steps())))
+	return ", because of " + w.DescribeCause(*cause)
 }
 
-// during returns a clause that names the faults that were active in some spans, or had just ended, and adds them to s.
-func (w *writer) during(s *Statement, spans ...span) string {
-	preposition := "during "
-	steps, affected := w.activeIn(spans, 0)
-	if steps == nil {
-		preposition = "after "
-		steps, affected = w.activeIn(spans, aftermath)
-	}
-	s.Faults = union(s.Faults, actionsOf(steps))
-
-	switch affected {
-	case 0:
-		return ""
-	case len(spans):
-		return ", " + preposition + w.listFaults(steps)
-	}
-	return ", partly " + preposition + w.listFaults(steps)
-}
-
-func (w *writer) describeCause(c Cause) string {
-	needed, spare := w.listSteps(w.stepsOf(c.Needed)), w.listSteps(w.stepsOf(c.Spare))
+// DescribeCause quotes the steps of a cause, which must have some.
+func (r *Record) DescribeCause(c Cause) string {
+	needed, spare := format.List(r.quoteSteps(r.stepsOf(c.Needed))), format.List(r.quoteSteps(r.stepsOf(c.Spare)))
 	switch {
 	case c.Spare == nil:
 		return needed
@@ -153,26 +101,16 @@ func (w *writer) describeCause(c Cause) string {
 	return spare + ", each of which suffices"
 }
 
-func (w *writer) stepsOf(numbers []int) []Step {
-	return slices.DeleteFunc(slices.Clone(w.Steps), func(s Step) bool { return !slices.Contains(numbers, s.Number) })
+func (r *Record) stepsOf(numbers []int) []Step {
+	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool { return !slices.Contains(numbers, s.Number) })
 }
 
-// listSteps quotes some steps. One whose action occurs twice in a written plan gets its time.
-func (w *writer) listSteps(steps []Step) string { return format.List(w.quoteSteps(steps)) }
-
-// listFaults is listSteps for steps that were merely active. A generated plan can have dozens.
-func (w *writer) listFaults(steps []Step) string {
-	if len(w.Steps) <= MaxRerunSteps {
-		return w.listSteps(steps)
-	}
-	return shortList(w.quoteSteps(steps), "other fault")
-}
-
-func (w *writer) quoteSteps(steps []Step) (names []string) {
+// quoteSteps quotes the actions of some steps. One that occurs twice in the plan gets its time.
+func (r *Record) quoteSteps(steps []Step) (names []string) {
 	for _, s := range steps {
 		name := strconv.Quote(s.Action.String())
 		isTwin := func(other Step) bool { return other.Number != s.Number && other.Action.String() == s.Action.String() }
-		if len(w.Steps) <= MaxRerunSteps && slices.ContainsFunc(w.Steps, isTwin) {
+		if slices.ContainsFunc(r.Steps, isTwin) {
 			name += " at " + formatTime(s.From)
 		}
 		names = append(names, name)
@@ -204,36 +142,18 @@ func (w *writer) writeUntestedSteps() {
 	}
 
 	var clauses []string
-	if u.switchovers != nil {
-		clauses = append(clauses, w.listFaults(u.switchovers)+" led to no handover; the target must be a replica that runs and reaches the writer")
-	}
-	if u.cancels != nil {
-		clauses = append(clauses, w.listFaults(u.cancels)+" had no effect, because no commit there was waiting for the standby")
-	}
-	if u.late != nil {
-		clauses = append(clauses, fmt.Sprintf("%s met no client, because none was working at %s; remove the setting ops to keep the clients working",
-			w.listFaults(u.late), formatTime(u.late[0].From)))
-	}
-	if u.early != nil {
-		text := w.listFaults(u.early) + " struck the workload's setup"
-		if first := w.firstOperation(); first != forever {
-			text += ": the first operation began only at " + formatTime(first)
+	say := func(steps []Step, predicate string) {
+		if steps != nil {
+			clauses = append(clauses, shortList(w.quoteSteps(steps), "other step")+" "+predicate)
 		}
-		clauses = append(clauses, text)
+	}
+	say(u.switchovers, "led to no handover")
+	say(u.cancels, "found no commit that was waiting for the standby")
+	say(u.late, "began when no client was working")
+	if first := w.firstOperation(); first != forever {
+		say(u.early, "began before the first operation of the workload, at "+formatTime(first))
+	} else {
+		say(u.early, "began during the workload's setup")
 	}
 	w.highlight(s, clauses...)
-}
-
-// writeNeedlessSteps leaves out the steps that a statement is about, such as a kill.
-func (w *writer) writeNeedlessSteps() {
-	steps := slices.DeleteFunc(w.stepsOf(w.Needless), func(s Step) bool {
-		isUntested := w.untested != nil && slices.ContainsFunc(w.untested.steps(), func(other Step) bool { return other.Number == s.Number })
-		return isUntested || slices.ContainsFunc(w.events, func(e *serverEvent) bool { return e.step == s.Number })
-	})
-	if len(steps) == 0 {
-		return
-	}
-
-	s := Statement{Kind: needlessSteps, From: steps[0].From, To: steps[0].From, Faults: actionsOf(steps), Numbers: Numbers{"steps": int64(len(steps))}}
-	w.add(s, "No statement depends on "+w.listSteps(steps))
 }

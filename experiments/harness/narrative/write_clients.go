@@ -3,10 +3,8 @@ package narrative
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/internal/format"
@@ -28,196 +26,121 @@ func (w *writer) subjectOf(f *flow) string {
 	return "Reads"
 }
 
-// causeOf returns the words for the cause of a stop. A generated plan has too many faults to tell causes apart.
-func (w *writer) causeOf(f *flow, stop span) string {
-	if len(w.Steps) > MaxRerunSteps {
-		return ""
+// groupByCause returns the occurrences of a finding for each statement about it. The longest come first, in each group and among the groups.
+// Where no cause is known, occurrences that met the same faults belong together. A generated plan has too many faults to tell them apart.
+func (w *writer) groupByCause(f *Finding) (groups [][]span) {
+	var keys []string
+	for _, s := range slices.SortedStableFunc(slices.Values(f.spans), func(a, b span) int { return cmp.Compare(b.length(), a.length()) }) {
+		key := w.explain(&Statement{}, f, s)
+		if key == "" && len(w.Steps) <= MaxRerunSteps {
+			key = fmt.Sprint(w.activeIn(f.episodesWith(s)[0].span))
+		}
+		if !slices.Contains(keys, key) {
+			keys, groups = append(keys, key), append(groups, nil)
+		}
+		i := slices.Index(keys, key)
+		groups[i] = append(groups[i], s)
 	}
-	return w.explain(&Statement{}, f.stopping, stop)
+	return groups
 }
 
-// groupStops returns the stops of each statement, the longest first. Those with the same causes share one.
-func (w *writer) groupStops(f *flow) (groups [][]stop) {
+// stallsOf returns the complete statements about the stalls of a flow, the longest first.
+// One reads "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
+func (w *writer) stallsOf(f *flow, kind Kind, symptom string) (all []Statement) {
 	if f.stops == nil {
 		return nil
 	}
 
-	var causes []string
-	for _, e := range f.stopping.Episodes {
-		cause := w.causeOf(f, e.span)
-		if !slices.Contains(causes, cause) {
-			causes, groups = append(causes, cause), append(groups, nil)
-		}
-		i := slices.Index(causes, cause)
-		groups[i] = append(groups[i], f.stopsIn(e)...)
-	}
+	for i, group := range w.groupByCause(f.stopping) {
+		stops := slices.DeleteFunc(slices.Clone(f.stops), func(s stop) bool { return !slices.Contains(group, s.span) })
+		longest := slices.MaxFunc(stops, func(a, b stop) int { return cmp.Compare(a.waited, b.waited) })
+		s := Statement{Kind: kind, From: longest.from, To: longest.to, Numbers: Numbers{"longest_ns": int64(longest.waited)}}
 
-	slices.SortStableFunc(groups, func(a, b []stop) int { return cmp.Compare(longestStop(b).length(), longestStop(a).length()) })
-	return groups
+		length := "for " + format.Duration(longest.waited)
+		if len(stops) > 1 {
+			length = fmt.Sprintf("%d times, for at most %s", len(stops), format.Duration(longest.waited))
+		}
+		if !longest.resumed {
+			length += ", and did not resume"
+		}
+		clauses := []string{fmt.Sprintf("%s stalled %s: %s from %s to %s%s",
+			w.subjectOf(f), length, symptom, formatTime(s.From), formatTime(s.To), w.explain(&s, f.stopping, longest.span))}
+
+		if idle := longest.length() - longest.waited; idle > 0 {
+			clauses = append(clauses, fmt.Sprintf("no request was outstanding for %s in between", format.Duration(idle)))
+		}
+		clauses = append(clauses, w.describeWaits(f, longest.span, kind == Stall, f.stopping.causeOf(longest.span))...)
+		if last := stops[len(stops)-1]; longest.resumed && !last.resumed {
+			clauses = append(clauses, fmt.Sprintf("after the stall from %s, they did not resume", formatTime(last.from)))
+		}
+
+		// The first statement has the totals, by which runs are compared.
+		if i == 0 {
+			stops = f.stops
+		}
+		for _, stop := range stops {
+			s.Numbers["stalls"]++
+			s.Numbers["total_ns"] += int64(stop.waited)
+			s.Numbers["longest_ns"] = max(s.Numbers["longest_ns"], int64(stop.waited))
+		}
+		if servers := w.serversOf(f, longest.span); servers != nil {
+			s.Server = servers[len(servers)-1]
+		}
+		all = append(all, w.complete(s, clauses...))
+	}
+	return all
 }
 
-func (w *writer) writeStalls() {
-	for i, stops := range w.groupStops(&w.commitFlow) {
-		s := Statement{Kind: Stall, Numbers: Numbers{}}
-		clauses := w.describeStops(&s, &w.commitFlow, stops, "no "+w.noun+" was acknowledged")
+func (w *writer) writeCommitStalls() {
+	for i, s := range w.stallsOf(&w.commitFlow, Stall, "no "+w.noun+" was acknowledged") {
 		if i == 0 && w.Durable && w.lostNothing {
-			clauses = append(clauses, "no acknowledged commit was lost")
+			s.Text += nextLine + "no acknowledged commit was lost"
 		}
-		w.highlight(s, clauses...)
+		w.highlight(s, s.Text)
 	}
 }
 
-// describeStops returns clauses about the longest of some stops of a flow, and adds their figures to s.
-// The first one reads "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
-func (w *writer) describeStops(s *Statement, f *flow, stops []stop, symptom string) (clauses []string) {
-	subject, longest := w.subjectOf(f), longestStop(stops)
-	length := "for " + format.Duration(longest.length())
-	if len(stops) > 1 {
-		length = fmt.Sprintf("%d times, for at most %s", len(stops), format.Duration(longest.length()))
-	}
+func (w *writer) writeReadOutages() {
+	const symptom = "none was answered"
+	all := slices.Concat(w.stallsOf(&w.replicaFlow, ReadOutage, symptom), w.stallsOf(&w.queryFlow, ReadOutage, symptom))
+	slices.SortStableFunc(all, func(a, b Statement) int { return cmp.Compare(b.Numbers["longest_ns"], a.Numbers["longest_ns"]) })
 
-	from, to := formatTime(longest.from), formatTime(longest.to)
-	if longest.from == 0 {
-		from = "the start of the run"
-	}
-	if !longest.resumed {
-		length += ", and did not resume"
-		to = "the end of the workload at " + to
-	}
-
-	clauses = append(clauses, fmt.Sprintf("%s stalled %s: %s from %s to %s%s", subject, length, symptom, from, to, w.explain(s, f.stopping, longest.span)))
-	if longest.mostlyIdle() {
-		clauses = append(clauses, fmt.Sprintf("clients waited for the server for only %s of that time", format.Duration(longest.waited)))
-	}
-	reasons := w.findReasons(f.stopping, longest.span, f.onReplica, slices.Concat(w.Log.waits, w.Log.unpromoted))
-	clauses = append(clauses, w.describeReasons(reasons)...)
-	if last := stops[len(stops)-1]; longest.resumed && !last.resumed {
-		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and %s did not resume", formatTime(last.from), strings.ToLower(subject)))
-	}
-
-	// The first statement of a kind has the totals, by which runs are compared.
-	if longest == longestStop(f.stops) {
-		stops = f.stops
-	}
-	s.From, s.To = longest.from, longest.to
-	maps.Copy(s.Numbers, Numbers{
-		"stalls": int64(len(stops)), "longest_ns": int64(longest.length()), "waited_ns": int64(longest.waited),
-		"servers_down": int64(len(reasons.down)), "down_ns": int64(reasons.downFor),
-	})
-	for _, stop := range stops {
-		s.Numbers["total_ns"] += int64(stop.length())
-	}
-	return clauses
-}
-
-// otherEpisode begins a clause about a further slowdown.
-const otherEpisode = "they also"
-
-// describeOtherSlowdowns returns a clause for each episode with a cause of its own.
-func (w *writer) describeOtherSlowdowns(s *Statement, f *Finding, described span) (clauses []string) {
-	var named []int
-	for _, e := range slices.Concat(f.episodesWith(described), f.Episodes) {
-		if e.Cause == nil || !slices.ContainsFunc(e.Cause.Steps(), func(step int) bool { return !slices.Contains(named, step) }) {
-			continue
-		}
-		if named = union(named, e.Cause.Steps()); e.overlap(described) < described.length() {
-			length := "for " + format.Duration(time.Duration(e.size))
-			if e.times > 1 {
-				length = fmt.Sprintf("%d times, %s in all,", e.times, length)
-			}
-			clauses = append(clauses, fmt.Sprintf("%s slowed down %s from %s%s", otherEpisode, length, formatTime(e.from), w.explain(s, f, e.span)))
+	for _, f := range []*flow{&w.replicaFlow, &w.queryFlow} {
+		if f.failures() != nil {
+			s := Statement{Kind: ReadOutage, Numbers: Numbers{"stalls": 0, "longest_ns": 0}}
+			s.Text = w.countFailures(f) + " " + w.locate(&s, f.failing, f.failures()) + w.withError(f.failure)
+			all = append(all, s)
+			all[0].Numbers["failed"] += int64(len(f.failures()))
 		}
 	}
-	return clauses
+	for _, s := range all {
+		w.highlight(s, s.Text)
+	}
 }
 
-// writeSlowdown describes the longest slowdown of the first flow that has one, and names those of the others.
-func (w *writer) writeSlowdown() {
-	var s Statement
-	var clauses []string
+// writeSlowdowns describes the longest slowdown with each cause. Those of reads are left out while commits were slow too.
+func (w *writer) writeSlowdowns() {
 	for _, f := range []*flow{&w.commitFlow, &w.replicaFlow, &w.queryFlow} {
 		if f.slowdowns == nil {
 			continue
 		}
 
-		longest := f.longestSlowdown()
-		latency := fmt.Sprintf("%s instead of %s", format.Duration(longest.median), format.Duration(f.pace.median))
-		share, which := "", "they"
-		if longest.slow < longest.answers*2/3 {
-			share = fmt.Sprintf("%d%% of ", 100*longest.slow/longest.answers)
-			which = share + "them"
-		}
-		if clauses != nil {
-			clauses = append(clauses, fmt.Sprintf("%s took %s %s", share+strings.ToLower(w.subjectOf(f)), latency, describeSpan(longest.span)))
-			continue
-		}
-
-		s = Statement{Kind: Slowdown, From: longest.from, To: longest.to, Numbers: Numbers{
-			"slowdowns": int64(len(f.slowdowns)), "longest_ns": int64(longest.length()), "median_ns": int64(longest.median), "usual_ns": int64(f.pace.median),
-		}}
-		clauses = append(clauses, fmt.Sprintf("%s slowed down for %s: %s took %s until %s%s",
-			w.subjectOf(f), format.Duration(longest.length()), which, latency, formatTime(longest.to), w.explain(&s, f.slowing, longest.span)))
-		clauses = append(clauses, w.describeReasons(w.findReasons(f.slowing, longest.span, f.onReplica, w.Log.waits))...)
-		clauses = append(clauses, w.describeOtherSlowdowns(&s, f.slowing, longest.span)...)
-	}
-	if clauses != nil {
-		w.highlight(s, clauses...)
-	}
-}
-
-// writeReadOutage describes the replicas first, because the writer's reads mostly stall together with its commits.
-func (w *writer) writeReadOutage() {
-	first, second := &w.replicaFlow, &w.queryFlow
-	if first.stops == nil && (second.stops != nil || first.failures() == nil) {
-		first, second = second, first
-	}
-
-	s := Statement{Kind: ReadOutage, Numbers: Numbers{"stalls": 0, "longest_ns": 0, "failed": int64(len(first.failures()) + len(second.failures()))}}
-	var clauses []string
-	further := map[*flow][][]stop{}
-	switch {
-	case first.stops != nil:
-		groups := w.groupStops(first)
-		further[first] = groups[1:]
-		clauses = w.describeStops(&s, first, groups[0], "none was answered")
-		if first.failures() != nil {
-			clauses = append(clauses, w.countFailures(first)+" in all"+withError(first.failure))
-		}
-	case first.failures() != nil:
-		clauses = []string{w.countFailures(first) + " " + w.locate(&s, first.failing, first.failures()) + withError(first.failure)}
-	default:
-		return
-	}
-
-	// A stall of the other reads is only a detail if it has the time and the cause of the described one.
-	for _, stops := range w.groupStops(second) {
-		longest, described := longestStop(stops), span{s.From, s.To}
-		s.Numbers["longest_ns"] = max(s.Numbers["longest_ns"], int64(longest.length()))
-		isSimultaneous := longest.overlap(described) >= longest.length()*3/4
-		if isSimultaneous && w.causeOf(second, longest.span) == w.causeOf(first, described) {
-			clauses = append(clauses, fmt.Sprintf("%s stalled for %s", strings.ToLower(w.subjectOf(second)), format.Duration(longest.length())))
-		} else {
-			further[second] = append(further[second], stops)
-		}
-	}
-
-	var failures []string // of the other reads, which go into their own statement if they have one
-	if second.failures() != nil {
-		failures = []string{w.countFailures(second) + " " + describeSpan(hull(second.failures())) + withError(second.failure)}
-	}
-	if further[second] == nil {
-		clauses = append(clauses, failures...)
-	}
-	w.highlight(s, clauses...)
-
-	for _, f := range []*flow{first, second} {
-		for i, stops := range further[f] {
-			s := Statement{Kind: ReadOutage, Numbers: Numbers{}}
-			clauses := w.describeStops(&s, f, stops, "none was answered")
-			if f == second && i == 0 {
-				clauses = append(clauses, failures...)
+		for _, group := range w.groupByCause(f.slowing) {
+			longest := f.slowdowns[slices.Index(f.slowing.spans, group[0])]
+			if f == &w.queryFlow && overlapOf(w.commitFlow.slowing.spans, longest.span) > longest.length()/2 {
+				continue
 			}
-			w.highlight(s, clauses...)
+
+			s := Statement{Kind: Slowdown, From: longest.from, To: longest.to, Numbers: Numbers{
+				"slowdowns": int64(len(group)), "longest_ns": int64(longest.length()), "median_ns": int64(longest.median), "usual_ns": int64(f.pace.median),
+			}}
+			which := "they"
+			if longest.slow < longest.answers*2/3 {
+				which = fmt.Sprintf("%d%% of them", 100*longest.slow/longest.answers)
+			}
+			text := fmt.Sprintf("%s slowed down for %s: %s took %s instead of %s until %s%s", w.subjectOf(f), format.Duration(longest.length()),
+				which, format.Duration(longest.median), format.Duration(f.pace.median), formatTime(longest.to), w.explain(&s, f.slowing, longest.span))
+			w.highlight(s, append([]string{text}, w.describeWaits(f, longest.span, f == &w.commitFlow, f.slowing.causeOf(longest.span))...)...)
 		}
 	}
 }
@@ -232,11 +155,11 @@ func (w *writer) countFailures(f *flow) string {
 }
 
 // withError returns a detail that quotes a server's error, if there is one.
-func withError(reason string) string {
+func (w *writer) withError(reason string) string {
 	if reason == "" {
 		return ""
 	}
-	return nextLine + "a typical error: " + reason
+	return nextLine + "one of the errors: " + w.Reason(reason)
 }
 
 func (w *writer) writeRefusedWrites() {
@@ -246,10 +169,10 @@ func (w *writer) writeRefusedWrites() {
 	}
 
 	n := len(r.spans)
-	s := Statement{Kind: RefusedWrites, Numbers: Numbers{"refused": int64(n)}}
+	s := Statement{Kind: RefusedWrites, Server: r.servers[0], Numbers: Numbers{"refused": int64(n)}}
 	text := fmt.Sprintf("%s of %s %s refused by %s %s", format.Plural(n, w.noun), format.Plural(r.clients, "client"),
 		wasOrWere(n), format.List(r.servers), w.locate(&s, r.Finding, r.spans))
-	w.highlight(s, text+withError(r.reason))
+	w.highlight(s, text+w.withError(r.reason))
 }
 
 func (w *writer) writeUnknownWrites() {
@@ -301,12 +224,11 @@ func (w *writer) writeStaleReads() {
 	}
 
 	n := len(r.spans)
-	s := Statement{Kind: StaleReads, Ops: []int64{r.example.write.ID, r.example.read.ID}, Numbers: Numbers{
+	s := Statement{Kind: StaleReads, Server: r.example.read.Host, Ops: []int64{r.example.write.ID, r.example.read.ID}, Numbers: Numbers{
 		"replica_reads": int64(r.reads), "stale": int64(n), "oldest_ns": int64(r.oldest), "missed_own_write": int64(r.ownWrites),
 	}}
 	clauses := []string{fmt.Sprintf("%s of %s %s stale, by up to %s, %s",
 		format.Count(n), format.Plural(r.reads, "replica read"), wasOrWere(n), format.Duration(r.oldest), w.locate(&s, r.lagging, r.spans))}
-	clauses = append(clauses, w.unsaid(describeWaits(r.waits))...)
 	if r.ownWrites > 0 {
 		clauses = append(clauses, format.Count(r.ownWrites)+" missed a write of the same client")
 	}
@@ -325,8 +247,7 @@ func (w *writer) writeSlowestCommit() {
 
 	s := Statement{Kind: SlowestCommit, From: took.from, To: took.to, Ops: []int64{w.slowest.op.ID}}
 	s.Numbers = Numbers{"commits": int64(len(w.commits)), "slowest_ns": int64(took.length()), "median_ns": int64(median)}
-	clauses := []string{fmt.Sprintf("The slowest %s took %s, starting at %s%s", subject, format.Duration(took.length()), formatTime(took.from), w.during(&s, took))}
-	clauses = append(clauses, w.unsaid(describeWaits(w.slowest.waits))...)
+	clauses := []string{fmt.Sprintf("The slowest %s took %s, starting at %s", subject, format.Duration(took.length()), formatTime(took.from))}
 	if len(w.commits) > 1 {
 		clauses = append(clauses, fmt.Sprintf("the median of %s was %s", format.Plural(len(w.commits), "acknowledged "+w.noun), format.Duration(median)))
 	}
@@ -386,7 +307,7 @@ func (w *writer) writeLostCommits() {
 		s.Numbers["beyond_recovered_wal"] = int64(n)
 		clauses = append(clauses, w.describeLosses(l.unreported, "acknowledged commit", &s)...)
 	} else if w.Passed {
-		clauses = append(clauses, "the design allows this with these settings")
+		clauses = append(clauses, strings.TrimSuffix("the design allows this with "+format.List(w.UnsafeSettings()), " with "))
 	}
 	w.highlight(s, clauses...)
 }
@@ -424,7 +345,7 @@ func describeLoss(rs checkers.Rollbacks, noun string) string {
 	return text + " " + wasOrWere(rs.Commits()) + " lost"
 }
 
-// describeRecoveries returns "a recovery at 1s" with the faults, and adds those and the times to s.
+// describeRecoveries returns "a recovery at 1s" with its causes, and adds those and the times to s.
 func (w *writer) describeRecoveries(l losses, s *Statement) string {
 	events, failovers := map[int64]bool{}, true
 	for _, r := range l.planned {
@@ -447,6 +368,5 @@ func (w *writer) describeRecoveries(l losses, s *Statement) string {
 
 	found := ends(l.finding.spans)
 	s.From, s.To = found.from, found.to
-	cause := w.explain(s, l.finding, l.finding.spans...)
-	return text + " " + describeSpan(found) + strings.Replace(cause, ", during ", ", after ", 1)
+	return text + " " + describeSpan(found) + w.explain(s, l.finding, l.finding.spans...)
 }

@@ -1,74 +1,14 @@
 package narrative
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
-	"tornpage/checkers"
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/internal/format"
 )
-
-// describeReasons returns the clauses about why clients waited that no earlier statement has.
-func (w *writer) describeReasons(r reasons) []string {
-	var absences, clauses []string
-	if r.downFor >= r.least {
-		absences = append(absences, fmt.Sprintf("%s down for %s of that time", w.describeServers(r.down), format.Duration(r.downFor)))
-		if r.timedOut {
-			absences[0] += ", but clients waited for their timeout of " + format.Duration(w.Timeout)
-		}
-	}
-	if r.partlyDown != nil {
-		absences = append(absences, w.describeServers(r.partlyDown)+" down for a part of it")
-	}
-	if absences != nil {
-		clauses = append(clauses, strings.Join(absences, nextLine))
-	}
-
-	for _, restart := range r.restarts {
-		clauses = append(clauses, fmt.Sprintf("%s spent %s restarting", restart.process, format.Duration(restart.length)))
-	}
-	for _, s := range r.sessions {
-		if s.Holder == "" {
-			clauses = append(clauses, "sessions waited for "+s.Resource)
-		} else {
-			clauses = append(clauses, fmt.Sprintf("%q waited for a lock (%s) behind %q", s.Statement, s.Event, s.Holder))
-		}
-	}
-	return w.unsaid(append(clauses, describeWaits(r.servers)...))
-}
-
-func describeWaits(waits []serverWait) (clauses []string) {
-	for _, w := range waits {
-		clauses = append(clauses, format.List(w.servers)+" waited for "+w.source)
-	}
-	return clauses
-}
-
-// describeServers returns the subject and verb of a clause: "2 of 6 storage nodes (s1 and s2) and replica were".
-func (w *writer) describeServers(servers []string) string {
-	var subjects []string
-	others := slices.Clone(servers)
-	for _, role := range w.Roles {
-		inRole := func(server string) bool { return slices.Contains(role.Servers, server) }
-		members := slices.DeleteFunc(slices.Clone(others), func(server string) bool { return !inRole(server) })
-		if len(members) == 0 || len(role.Servers) == 1 {
-			continue
-		}
-		others = slices.DeleteFunc(others, inRole)
-
-		names := format.List(members)
-		if role.Spares {
-			names += "; counting spares"
-		}
-		subjects = append(subjects, fmt.Sprintf("%d of %d %ss (%s)", len(members), len(role.Servers), role.Name, names))
-	}
-	if len(others) > 0 {
-		subjects = append(subjects, format.List(others))
-	}
-	return strings.Join(subjects, " and ") + " " + wasOrWere(len(servers))
-}
 
 func (w *writer) writeFailovers() {
 	f := w.failovers
@@ -80,8 +20,8 @@ func (w *writer) writeFailovers() {
 	var changes []string
 	for i, h := range f.handovers {
 		if s := f.spans[i]; h.To == "" {
-			subject = "The other servers took over "
-			changes = append(changes, fmt.Sprintf("from %s between %s and %s", h.From, formatTime(s.from), formatTime(s.to)))
+			subject = "The other servers acknowledged a write "
+			changes = append(changes, fmt.Sprintf("without %s at %s", h.From, formatTime(s.to)))
 		} else {
 			changes = append(changes, fmt.Sprintf("from %s to %s at %s", h.From, h.To, formatTime(s.to)))
 		}
@@ -92,7 +32,7 @@ func (w *writer) writeFailovers() {
 	}
 
 	opened := ends(f.spans)
-	s := Statement{Kind: Failover, From: opened.from, To: opened.to, Numbers: Numbers{"failovers": int64(len(changes))}}
+	s := Statement{Kind: Failover, Server: cmp.Or(f.handovers[0].To, f.handovers[0].From), From: opened.from, To: opened.to, Numbers: Numbers{"failovers": int64(len(changes))}}
 	text := subject + listed + w.explain(&s, f.Finding, f.spans...)
 	w.highlight(s, text)
 }
@@ -103,26 +43,16 @@ func (w *writer) writeServerEvents() {
 		return
 	}
 
-	all := Statement{Kind: ServerEvents, From: forever, Numbers: Numbers{}}
+	all := Statement{Kind: ServerEvents, From: forever, Server: w.events[0].servers[0], Numbers: Numbers{}}
 	lines := []string{"What the servers did:"}
 	for _, e := range w.events {
 		s := w.describeEvent(e)
-		all.From, all.To = min(all.From, s.From), max(all.To, s.To)
-		all.Faults, all.Causes = union(all.Faults, s.Faults), union(all.Causes, s.Causes)
+		all.From, all.To, all.Causes = min(all.From, s.From), max(all.To, s.To), union(all.Causes, s.Causes)
 		all.Numbers["events"] += s.Numbers["events"]
+		lines = append(lines, strings.ReplaceAll(s.Text, "\n", nextLine))
 
-		reason := strings.Join(strings.Fields(e.reason), " ")
-		if lines = append(lines, s.Text); reason != "" {
-			view := ""
-			if e.what == exited { // a server that is cut off takes the others for dead
-				view = "as " + e.servers[0] + " saw it: "
-			}
-			lines = append(lines, "  "+view+reason)
-			s.Text += nextLine + view + innermostCause(reason)
-		}
-		if e.step == 0 && !w.isQuotedByFailure(e.reason) {
-			isEssential := e.isEssential || e.restart > 0 || e.what == diskFilled
-			w.highlights = append(w.highlights, highlight{s, isEssential})
+		if e.step == 0 {
+			w.highlights = append(w.highlights, highlight{s, e.isEssential || e.restart > 0 || e.what == diskFilled})
 		}
 	}
 	w.add(all, lines...)
@@ -147,30 +77,17 @@ func (w *writer) describeEvent(e *serverEvent) Statement {
 	case e.restart > 0:
 		text += ", and restarted at " + formatTime(e.restart)
 	}
-	if e.what == exited && e.restart-whole.to >= aftermath {
-		text += " (see restart.delay)"
+
+	reason := strings.Join(strings.Fields(e.reason), " ")
+	switch {
+	case reason == "":
+		return w.complete(s, text)
+	case e.isError && isRepeated:
+		reason = "the first error: " + reason
+	case e.isError: // it need not be true: a server that is cut off takes the others for dead
+		reason = "the error: " + reason
 	}
-
-	s.Text = text
-	return s
-}
-
-// innermostCause returns the end of a wrapped error: its last part, and the one before if that says too little.
-func innermostCause(reason string) string {
-	const leastWords = 5
-	parts := strings.Split(reason, ": ")
-	first := len(parts) - 1
-	if first > 0 && len(strings.Fields(parts[first])) < leastWords {
-		first--
-	}
-	return strings.Join(parts[first:], ": ")
-}
-
-// isQuotedByFailure reports whether the report of a failed check shows a server's error.
-func (w *writer) isQuotedByFailure(reason string) bool {
-	return reason != "" && slices.ContainsFunc(w.Verdicts, func(v checkers.Verdict) bool {
-		return v.Result == checkers.Broken && strings.Contains(v.What+strings.Join(v.Details, "\n"), reason)
-	})
+	return w.complete(s, text, reason)
 }
 
 // fateTexts complete "was torn, and" for one page and for several.
@@ -193,7 +110,6 @@ func (w *writer) writeTears() {
 
 	s := Statement{Kind: TornPages, From: forever, Numbers: Numbers{"torn": 0, "by_final_power_cut": 0}}
 	var clauses, ofPages []string
-	var planned []span
 	for _, g := range w.tears {
 		n := int64(len(g.tears))
 		s.Numbers[g.number()] += n
@@ -206,21 +122,17 @@ func (w *writer) writeTears() {
 		}
 
 		for _, torn := range g.tears {
-			if s.From, s.To = min(s.From, torn.At), max(s.To, torn.At); !g.final {
-				planned = append(planned, span{torn.At, torn.At})
-			}
+			s.From, s.To = min(s.From, torn.At), max(s.To, torn.At)
 		}
 		clauses = append(clauses, w.describeTears(g))
 	}
 
-	steps, _ := w.activeIn(planned, 0)
-	s.Faults = actionsOf(steps)
 	w.add(s, format.Capitalize(strings.Join(clauses, nextLine)))
 
 	// Every power cut can tear the end of a log, which harms nothing.
 	if ofPages != nil {
-		s.Text = format.Capitalize(strings.Join(ofPages, nextLine))
-		w.highlights = append(w.highlights, highlight{s, true})
+		s.From = w.tears[slices.IndexFunc(w.tears, func(g tearGroup) bool { return g.holdsPages })].tears[0].At
+		w.highlights = append(w.highlights, highlight{w.complete(s, format.Capitalize(strings.Join(ofPages, nextLine))), true})
 	}
 }
 
@@ -287,11 +199,11 @@ func (w *writer) writeLogGaps() {
 			clauses = append(clauses, notFetched)
 		}
 	case g.unfilled != nil:
-		if clauses = []string{notFetched + ", " + w.locate(&s, g.all, spansOf(g.unfilled))}; g.resends != nil {
+		if clauses = []string{notFetched + ", " + w.locate(&s, g.stated, spansOf(g.unfilled))}; g.resends != nil {
 			clauses = append(clauses, resent)
 		}
 	default:
-		clauses = []string{resent + " " + w.locate(&s, g.all, spansOf(g.resends))}
+		clauses = []string{resent + " " + w.locate(&s, g.stated, spansOf(g.resends))}
 	}
 	w.highlight(s, clauses...)
 }
@@ -299,6 +211,7 @@ func (w *writer) writeLogGaps() {
 // describeCatchUps returns the clauses about filled gaps, and adds the largest one to s.
 func (w *writer) describeCatchUps(g *logGaps, s *Statement) (clauses []string) {
 	c := g.largest()
+	s.Server = c.process
 	repair := "caught up from " + format.List(c.sources)
 	if c.records > 0 && len(c.sources) == 1 {
 		repair = fmt.Sprintf("fetched %s from %s", format.Plural(c.records, "missing WAL record"), c.sources[0])
@@ -306,19 +219,16 @@ func (w *writer) describeCatchUps(g *logGaps, s *Statement) (clauses []string) {
 	}
 
 	if !c.found {
-		clauses = append(clauses, fmt.Sprintf("%s lagged, and %s %s", c.process, repair, w.locate(s, g.fetches[c.process], []span{c.span})))
+		clauses = append(clauses, fmt.Sprintf("%s %s %s", c.process, repair, w.locate(s, g.stated, []span{c.span})))
 	} else {
 		s.From, s.To = c.from, c.to
-		cause := w.explain(s, g.fetches[c.process], span{c.from, c.from})
+		cause := w.explain(s, g.stated, span{c.from, c.from})
 		clauses = append(clauses, fmt.Sprintf("%s found a gap in its log at %s%s, and %s within %s",
 			c.process, formatTime(c.from), cause, repair, format.Duration(c.length())))
 	}
 
 	if len(g.filled) > 1 {
 		clauses = append(clauses, fmt.Sprintf("in all, %s caught up %d times", listServers(g.filled), len(g.filled)))
-	}
-	if other, exists := g.otherServer(); exists {
-		clauses = append(clauses, fmt.Sprintf("%s did so at %s%s", other.process, formatTime(other.to), w.explain(s, g.fetches[other.process], other.span)))
 	}
 	return clauses
 }

@@ -183,7 +183,7 @@ func (h *History) noteRemovals() {
 		if isGone && t.Fate == NotRead {
 			t.Fate = Discarded
 		}
-		return isGone
+		return isGone && t.Fate != ReadBack // redo may yet make that page anew
 	})
 }
 

@@ -190,6 +190,9 @@ func (h *History) Recovered(end page.LSN) {
 
 // Replayed is called when redo has applied a record to a page, or has skipped it.
 func (h *History) Replayed(process string, id page.ID, end page.LSN, p *page.Page, applied bool) {
+	if h != nil && applied {
+		h.redone(process, id, end)
+	}
 	if r := h.recordAt(id, end); r != nil {
 		e := Event{Kind: Skipped, Record: r, Pool: sealedVersion(id, p, r.Content)}
 		if applied {

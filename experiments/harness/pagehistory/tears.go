@@ -162,6 +162,18 @@ func (h *History) Replaced(process string, how Fate, source string) {
 	})
 }
 
+// redone notes a record with which redo replaces a torn page that something else, such as a snapshot, has read before.
+func (h *History) redone(process string, id page.ID, end page.LSN) {
+	replaces := func(r *Record) bool { return r.End == end && r.Lost == 0 && (r.Image || r.Init) }
+	for _, t := range h.watched {
+		if t.Page == id && t.Fate == ReadBack && t.Machine == h.world.MachineOf(process) && slices.ContainsFunc(h.records[id], replaces) {
+			if t.Fate = Rebuilt; h.hasImage(t) {
+				t.Fate = FromImage
+			}
+		}
+	}
+}
+
 // hasImage reports whether redo last made a torn page from a full-page image, and not from a record that initializes it.
 func (h *History) hasImage(t *Tear) bool {
 	for _, r := range slices.Backward(h.records[t.Page]) {

@@ -34,16 +34,12 @@ func Attribute(ctx context.Context, sc run.Scenario, m *run.Traced, cores int, r
 		seeds += r.seedsToRecur(r.Without(), r.Failure(true))
 	}
 
-	needless := slices.DeleteFunc(slices.Clone(steps), func(step int) bool {
-		outcome := r.Outcome(r.Without(step))
-		return outcome == nil || Fails(outcome) == m.Green()
-	})
 	causes := make([]*narrative.Cause, len(harms))
 	for i, e := range harms {
 		effect := Effect{Share: func(o *Outcome) float64 { return e.ShareIn(o.Effects) }, Margin: e.Margin(), Seeds: seeds}
-		var suspects []int
-		causes[i], suspects = r.findCause(effect, findings.StepsUntil(e))
-		needless = except(needless, suspects...)
+		if cause := r.findCause(effect, findings.StepsUntil(e)); cause != nil && r.explainsMost(cause, e) {
+			causes[i] = cause
+		}
 	}
 
 	// A rerun that did not finish proves nothing, so no cause is named unless all have ended well.
@@ -53,43 +49,57 @@ func Attribute(ctx context.Context, sc run.Scenario, m *run.Traced, cores int, r
 	for i, e := range harms {
 		e.Cause = causes[i]
 	}
-	findings.Needless = needless
 	return r, nil
 }
 
-// findCause returns which of some steps an effect depends on, or nil if it is too rare to tell.
-// The suspects are the steps that reruns have not cleared.
-func (r *Reruns) findCause(e Effect, steps []int) (cause *narrative.Cause, suspects []int) {
+// findCause returns which of some steps an effect depends on, or nil if there is none or the reruns do not decide.
+func (r *Reruns) findCause(e Effect, steps []int) *narrative.Cause {
+	byAnswer := map[Answer][]int{}
+	for _, step := range steps {
+		answer, _ := r.Needs(r.Without(step), e)
+		byAnswer[answer] = append(byAnswer[answer], step)
+	}
+	if byAnswer[Needed] == nil && byAnswer[Unknown] != nil {
+		return nil
+	}
+
+	return r.CompleteCause(e, byAnswer[Needed], except(steps, byAnswer[Needed]...))
+}
+
+// explainsMost reports whether at most half of an episode remains without the steps of its cause, on average over a few seeds.
+// Steps that only lengthen a stall a little would otherwise pass for its whole cause.
+func (r *Reruns) explainsMost(cause *narrative.Cause, e *narrative.Episode) bool {
+	const seeds = 3
+	var remainder float64
+	for n := range seeds {
+		rest := r.Outcome(Effect{}.reseeded(r.Without(cause.Steps()...), n))
+		if rest == nil {
+			return false
+		}
+		remainder += e.RemainderIn(rest.Effects) / seeds
+	}
+	return remainder <= 0.5
+}
+
+// CompleteCause returns the cause of an effect that is known to need some steps, or nil if it has none. It tests
+// the other steps together, because they may replace each other, and adds those of which the effect needs some.
+func (r *Reruns) CompleteCause(e Effect, needed, others []int) *narrative.Cause {
 	needs := func(leftOut ...int) Answer {
 		answer, _ := r.Needs(r.Without(leftOut...), e)
 		return answer
 	}
-
-	// The steps are tested one by one, and then the others together, because they may replace each other.
-	byAnswer := map[Answer][]int{}
-	for _, step := range steps {
-		answer := needs(step)
-		byAnswer[answer] = append(byAnswer[answer], step)
-	}
-	needed, unknown := byAnswer[Needed], byAnswer[Unknown]
-	if needed == nil && unknown != nil {
-		return nil, unknown
-	}
-
-	others := except(steps, needed...)
-	if len(others) == 0 {
-		return &narrative.Cause{Needed: needed}, needed
-	} else if together := needs(others...); together == Unknown && needed == nil {
-		return nil, steps
-	} else if together != Needed {
-		return &narrative.Cause{Needed: needed}, slices.Concat(needed, unknown)
+	if len(others) == 0 || needs(others...) != Needed {
+		if needed == nil {
+			return nil
+		}
+		return &narrative.Cause{Needed: needed}
 	}
 
 	// A spare step becomes needed once those that can replace it are left out. The seeds
 	// that choose those favour the answer, so the test of the step itself takes new ones.
 	unbiased := e
 	unbiased.skipped = e.Seeds
-	cause = &narrative.Cause{Needed: needed}
+	cause := &narrative.Cause{Needed: needed}
 	for _, step := range others {
 		var leftOut []int
 		for _, other := range except(others, step) {
@@ -102,15 +112,15 @@ func (r *Reruns) findCause(e Effect, steps []int) (cause *narrative.Cause, suspe
 		}
 	}
 
-	// If the effect remains without a step, another one replaces it. To name only the first would be wrong.
+	// If the effect remains without a step, another one replaces it. To name only some of the steps would be wrong.
 	hasNoSubstitute := cause.Enough >= len(cause.Spare)
-	isReplaced := func(step int) bool { return slices.Contains(byAnswer[NotNeeded], step) }
-	if len(cause.Steps()) == 0 || hasNoSubstitute && slices.ContainsFunc(cause.Spare, isReplaced) {
-		return nil, steps
+	isReplaced := func(step int) bool { return needs(step) == NotNeeded }
+	if cause.Spare == nil || hasNoSubstitute && slices.ContainsFunc(cause.Spare, isReplaced) {
+		return nil
 	} else if hasNoSubstitute {
 		cause = &narrative.Cause{Needed: cause.Steps()}
 	}
-	return cause, cause.Steps()
+	return cause
 }
 
 // except returns a copy of some steps without others.

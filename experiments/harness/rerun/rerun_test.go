@@ -1,6 +1,7 @@
 package rerun
 
 import (
+	"cmp"
 	"errors"
 	"math/rand/v2"
 	"strings"
@@ -91,7 +92,8 @@ func TestFindCause(t *testing.T) {
 			}
 			return fails
 		})
-		cause, _ := reruns.findCause(effect, []int{1, 2, 3, 4})
+		cause := cmp.Or(reruns.findCause(effect, []int{1, 2, 3, 4}), &narrative.Cause{})
+		require.Equal(t, sets == "", len(cause.Steps()) == 0, sets)
 		require.ElementsMatch(t, want.Needed, cause.Needed, sets)
 		require.ElementsMatch(t, want.Spare, cause.Spare, sets)
 		require.Equal(t, want.Enough, cause.Enough, sets)

@@ -92,6 +92,8 @@ type Counterfactual struct {
 	// Postpones says that without this step, runs fail only after the final power cut, although the plan
 	// fails before it. The step has then caused this failure, even if the final power cut can replace it.
 	Postpones bool
+	// PreventsTears says that the change lets no page tear. It is a diagnosis, and no remedy.
+	PreventsTears bool
 	// Unsafe is the setting that the change corrected, if that turned off a safeguard or a guarantee.
 	Unsafe faults.KV
 }

@@ -222,6 +222,7 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 	}
 	r.Verdicts = append(r.Verdicts, x.exitVerdict.WithCount(x.serverStarts(), "server start"), progress)
 	x.blameLateFaults(r)
+	x.namePages(r)
 	if x.PoweredOff && !x.Audited {
 		x.withholdUnaudited(r)
 	} else if x.refusedPage && progress.Result == checkers.Broken {

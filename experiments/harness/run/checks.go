@@ -26,7 +26,7 @@ const (
 	Keyed                                 // it judges keys and values, of which porcupine can draw a picture
 	Stalls                                // it fails when something does not work again, whatever the cause
 	ExcusesLosses                         // it accepts the loss of commits that the design does not promise to keep
-	remarks                               // its message when it holds is a remark, unless it begins with "except"
+	remarks                               // its message when it holds is a remark, unless its evidence has an exception
 	provesDurable                         // it looks for every acknowledged commit
 	needsAudit                            // it can hold only if the final audit has finished
 	hasSQL                                // its details are a schema and the statements that led to the failure
@@ -65,7 +65,7 @@ func (s Scenario) CheckNames() (names []string) {
 
 // Exception returns what a check excused in order to hold, or "". Whatever shows the check as passed must show this too.
 func Exception(v checkers.Verdict) string {
-	isRemark := LookUpCheck(v.Check).Is(remarks) && !strings.HasPrefix(v.What, "except")
+	isRemark := LookUpCheck(v.Check).Is(remarks) && !v.Evidence.HasException
 	if !v.Green() || v.Vacuous() || isRemark {
 		return ""
 	}
@@ -146,7 +146,7 @@ var otherChecks = []CheckInfo{
 	{"synced", DesignRule, ShowsLoss, "acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
 	{"catch-up", Availability, 0, "replicas catch up once faults end", "A replica did not catch up."},
 	{"quiet", Availability, 0, "repairs end once faults end", "Storage kept repairing itself without any fault."},
-	{"exits", Availability, 0, "every process exit is explained by a fault", "A process exited for a reason that no fault explains."},
+	{"exits", Availability, 0, "servers exit only with errors that their design expects after the faults", "A server exited with an unexpected error."},
 	{"events", Availability, 0, "the run finishes within its event limit", "The run exceeded its event limit."},
 	{"needs", DesignRule, 0, "vacuum keeps exactly the row versions that replicas need", "Vacuum did not follow the replicas' feedback."},
 	{"crash-safe", DesignRule, 0, "recovery would succeed after a crash at any disk write", "A disk write broke a rule that recovery depends on."},

@@ -44,9 +44,6 @@ func (x *Run) Inject(p faults.Plan) error {
 			c.clients[step] = x.clientState()
 		}
 		x.record.StepBegins(step, p.Steps[step].Action)
-		if w := x.Options.Witness; w != nil && w.Step != nil {
-			w.Step(step)
-		}
 	}
 	inj.OnEnd = func(step int) {
 		c.end(step)

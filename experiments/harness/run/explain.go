@@ -75,6 +75,9 @@ func (m *Traced) Explain(file string, more ...string) []string {
 	if v.Green() {
 		return nil
 	}
+	if id := v.Evidence.Page; id != nil && v.Check == "progress" { // that came before the time ran out
+		v.What, v.Details = fmt.Sprintf("a server stopped at a damaged page, %v", *id), v.Details[:min(1, len(v.Details))]
+	}
 	lines := []string{fmt.Sprintf("%s seed %d: %s %v: %s", m.Plan.Scenario, OriginalSeed(m.Plan), v.Check, v.Result, v.What)}
 	width := m.Evidence.LineWidth()
 	if m.Failure != nil {

@@ -107,7 +107,7 @@ func (x *Checked) blameLateFaults(r *Result) {
 			what := fmt.Sprintf("time ran out, but %s acted after the horizon at %v; %s", format.List(temporary), x.QuietAt, quietHint)
 			*v = checkers.Verdict{Check: v.Check, Result: checkers.Undecided, What: what, Details: []string{v.What}, Evidence: checkers.Evidence{Judged: v.Evidence.Judged}}
 		case len(endless) > 0:
-			r.Stall.Endless = fmt.Sprintf("the plan never ends %s; %s", format.List(endless), quietHint)
+			r.Stall.Endless = "the plan never ends " + format.List(endless)
 			v.Details = append(v.Details, r.Stall.Endless)
 		}
 	}

@@ -44,8 +44,6 @@ type SystemOptions interface{ IsSystemOptions() }
 type Witness struct {
 	// Faults stands between a plan and the world.
 	Faults func(faults.World) faults.World
-	// Step is called just before the plan's step with this index acts.
-	Step func(step int)
 
 	// A system with a WAL reports its positions, its records, and the
 	// first page that storage returned wrong. A page is valid until the call returns.

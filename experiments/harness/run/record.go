@@ -18,6 +18,7 @@ func (x *Run) attachRecord() {
 	}
 	if x.narrates {
 		x.Recorder.Narrative = narrative.NewLog(x.record, x.Options.Pages, IsClient)
+		x.Recorder.Narrative.TimesEveryEvent = x.Options.TimeEveryEvent
 	}
 
 	log, stamp := x.Recorder.Narrative, x.Recorder.Stamp
@@ -27,19 +28,12 @@ func (x *Run) attachRecord() {
 	}
 	x.World.Trace().Full = func(e *trace.Event) {
 		x.record.See(e)
-		if log != nil {
-			log.See(e)
-		}
-		if x.Options.TimeEveryEvent {
-			log.Stamp()
-		}
 		x.Options.Trace(x.World, e)
 	}
 }
 
 func (x *Run) finishRecord() {
 	if x.record != nil {
-		x.Recorder.Narrative.Close()
 		x.record.Finish(x.effects.triggered())
 	}
 }

@@ -40,10 +40,11 @@ type Recorder struct {
 	OnEnd       func(*checkers.Op)   // optional
 	OnFirstOp   func()               // optional; the workload has loaded its data
 
-	ops      int64
-	values   uint64
-	clients  int
-	lastExit error
+	ops       int64
+	values    uint64
+	clients   int
+	lastExit  error
+	pageExits []pageExit
 
 	rollbackEvents map[page.LSN]int64 // by Until: when Rollback was first called
 }
@@ -105,6 +106,9 @@ func (r *Recorder) Exit(m host.Machine, reason error) {
 	e := checkers.Exit{Host: m.Name(), Boot: m.Boot(), Event: r.Stamp(), Reason: reason.Error()}
 	r.History.Exits = append(r.History.Exits, e)
 	r.lastExit = reason
+	if id, isAboutPage := page.IDOf(reason); isAboutPage {
+		r.pageExits = append(r.pageExits, pageExit{e, id})
+	}
 	if r.OnExit != nil {
 		r.OnExit(e.Host)
 	}

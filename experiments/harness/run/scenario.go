@@ -114,8 +114,6 @@ type Wording struct {
 	Evicts bool
 	// Checks describes the system's own checks. OtherChecks are looked up after the common ones.
 	Checks, OtherChecks []Check
-	// ExplainTear says which settings left a torn page unprotected, as clauses that end a sentence.
-	ExplainTear func(config []faults.KV) string
 	// Guarantees names what the design promises under a plan's settings, and what the plan demands.
 	Guarantees func(faults.Plan) (promised, demanded []string)
 	// Variants lists the single settings under which the guarantees differ from the default ones.

@@ -6,26 +6,11 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"tornpage/checkers"
-	"tornpage/faults"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/internal/format"
 	"tornpage/sim/trace"
-)
-
-// moment is an event of the timeline of Explain.
-type moment struct {
-	event int64
-	at    time.Duration
-	text  string
-	rank  int
-}
-
-// Ranks of moments. If a timeline has too little room, it keeps the lowest.
-const (
-	rankFault = iota
-	rankCrash
-	rankRecovery // a process starts, or a fault ends
 )
 
 // nextBoot is the event at which the next boot after an event opened, or that
@@ -56,70 +41,19 @@ func (m *Traced) timeline(v checkers.Verdict, room int) []string {
 		until = int64(m.FinalEvent) // the clients stalled before the final power cut
 	}
 	until = cmp.Or(until, math.MaxInt64)
-	others := slices.DeleteFunc(slices.Concat(m.steps(), m.crashes()), func(x moment) bool { return x.event > until })
-	slices.SortStableFunc(others, func(a, b moment) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.event, a.event))
+
+	entries := slices.DeleteFunc(m.Record().Timeline(IsServer, nil), func(e narrative.Entry) bool {
+		return e.Event > until || e.Kind == trace.Boot && (e.Boot.Number == 1 || !IsServer(e.Boot.Process) || m.Record().AfterFinalCrash(e.Event))
 	})
-	// In a plan with many faults, half of the room stays for what the processes did.
-	if steps := slices.IndexFunc(others, func(x moment) bool { return x.rank != rankFault }); len(others) > room && steps > (room+1)/2 {
-		others = slices.Concat(others[:(room+1)/2], others[steps:], others[(room+1)/2:steps])
-	}
-	all := others[:min(len(others), room)]
-	slices.SortStableFunc(all, func(a, b moment) int { return cmp.Compare(a.event, b.event) })
+	slices.SortStableFunc(entries, func(a, b narrative.Entry) int {
+		return cmp.Or(cmp.Compare(b.Weight(), a.Weight()), cmp.Compare(b.Event, a.Event))
+	})
+	entries = entries[:min(len(entries), room)]
+	slices.SortStableFunc(entries, func(a, b narrative.Entry) int { return cmp.Compare(a.Event, b.Event) })
+
 	var lines []string
-	for _, e := range all {
-		lines = append(lines, fmt.Sprintf("    %8d %12v  %s", e.event, e.at.Round(time.Microsecond), e.text))
+	for _, e := range entries {
+		lines = append(lines, strings.TrimRight(fmt.Sprintf("   %7d %8s  %s %s", e.Event, format.Duration(e.At), e.Text, e.More), " "))
 	}
 	return lines
-}
-
-// steps returns the start and end of each fault that took effect, except for crashes.
-func (m *Traced) steps() (all []moment) {
-	for _, s := range m.Record().Steps {
-		if s.Hits == 0 || faults.Describe(s.Action).Crashes {
-			continue
-		}
-
-		text := s.Action.String()
-		if s.IsFault() {
-			text = "fault: " + text
-		}
-		all = append(all, moment{s.Event, s.From, text, rankFault})
-		if s.EndEvent != 0 {
-			all = append(all, moment{s.EndEvent, s.To, "fault ends: " + s.Action.String(), rankRecovery})
-		}
-	}
-	return all
-}
-
-// crashes returns the plan's crashes, the starts and ends of servers, and the final power cut as one moment.
-func (m *Traced) crashes() (all []moment) {
-	r := m.Record()
-	for _, t := range r.Transitions(IsServer) {
-		rank := rankCrash
-		switch {
-		case t.Step > 0 && faults.Describe(m.Plan.Steps[t.Step-1].Action).Crashes: // the outage of a zone has a moment of its own
-			rank = rankFault
-		case t.Cut != nil && (t.Cut.Final || len(t.Cut.Disks) == 0), !IsServer(t.Name):
-			continue
-		case t.Kind == trace.Boot && r.AfterFinalCrash(t.Event): // every server starts again then
-			continue
-		case t.Kind == trace.Boot:
-			rank = rankRecovery
-		}
-
-		text, more := r.Describe(t, strings.TrimSpace)
-		if v, ok := m.violation(); ok && t.Kind == trace.Panic {
-			text = fmt.Sprintf("%s fails the check %q.", t.Name, v.Check)
-		}
-		if t.Repeats > 0 { // in front, because a long reason is truncated
-			text, more = fmt.Sprintf("On %d consecutive starts, %s", t.Repeats+1, text), ""
-		}
-		all = append(all, moment{t.Event, t.At, strings.TrimSpace(text + " " + more), rank})
-	}
-
-	if cuts, text, more := r.FinalPowerCuts(); len(cuts) > 0 {
-		all = append(all, moment{cuts[0].Event, cuts[0].At, text + " " + more, rankCrash})
-	}
-	return all
 }

@@ -3,7 +3,6 @@ package run
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
@@ -43,13 +42,23 @@ func (m *Traced) withTornPage(verdicts []checkers.Verdict) []checkers.Verdict {
 	return slices.Insert(slices.Delete(verdicts, i, i+1), 1, torn)
 }
 
-// explainExitByTear corrects the verdict on a server that exited at a page which a user's policy left torn.
-func (m *Traced) explainExitByTear() {
-	if !m.FollowsPolicy || m.Group().Cause != TornPageCause {
-		return
-	}
-	for i, v := range m.Verdicts {
-		m.Verdicts[i].What = strings.Replace(v.What, ", and no fault explains it", "", 1)
+// pageExit is an exit whose error is about one page.
+type pageExit struct {
+	checkers.Exit
+	page page.ID
+}
+
+// namePages adds the page at which a server exited to the verdicts that this exit has broken.
+func (x *Checked) namePages(r *Result) {
+	for i := range r.Verdicts {
+		v := &r.Verdicts[i]
+		for _, exit := range x.Recorder.pageExits {
+			reopened := slices.ContainsFunc(r.History.Boots, func(b checkers.Boot) bool { return b.Host == exit.Host && b.OpenedAt > exit.Event })
+			isLasting := !reopened || exit.Event == r.History.Exits[len(r.History.Exits)-1].Event && x.refusedPage
+			if !v.Green() && v.Evidence.Page == nil && (v.Evidence.Event == exit.Event || LookUpCheck(v.Check).Is(Stalls) && isLasting) {
+				v.Evidence.Page = &exit.page
+			}
+		}
 	}
 }
 

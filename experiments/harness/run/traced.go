@@ -51,6 +51,7 @@ type Traced struct {
 	// Beyond says how the plan of a failed run exceeds the faults that the system tolerates, or is "".
 	Beyond string
 
+	scenario  Scenario
 	record    *narrative.Record
 	narration narration
 }
@@ -58,7 +59,7 @@ type Traced struct {
 // Trace is Run, with a look at every event. A panic outside of every process,
 // in the world itself or in a scenario, is a failure of the run like others.
 func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
-	m = &Traced{}
+	m = &Traced{scenario: s}
 	if opt.Trace == nil { // a system collects its Evidence only for a run that somebody watches
 		opt.Trace = func(*sim.World, *trace.Event) {}
 	}
@@ -87,7 +88,6 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	m.Kinds = kindsStruck(m.Result)
 	if !m.Green() {
 		m.Beyond = beyondBudget(m.Result, s.BudgetFor(p))
-		m.explainExitByTear()
 	}
 	if s.Condition != nil {
 		m.Verdicts = append(m.Verdicts, conditionVerdict(s.Condition(m)))

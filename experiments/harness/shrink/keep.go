@@ -3,20 +3,14 @@ package shrink
 import (
 	"slices"
 
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
-
-// safeguards are the settings that protect data, with their safe values. A plan
-// that turns one off is about that, so only a late pass turns it back on, if the failure does not need it.
-var safeguards = []faults.KV{
-	{Key: "fpw", Value: "on"}, {Key: "checksums", Value: "on"}, {Key: "trust-cache", Value: "off"}, {Key: "zero-damaged", Value: "off"},
-	{Key: "protection", Value: "fpw"}, {Key: "standby.protection", Value: "same"}, {Key: "sync-retry", Value: "off"},
-}
 
 // keptOf returns the settings of p that every smaller plan must have too.
 func keptOf(p faults.Plan, keys []string) (kept faults.Plan) {
 	free := func(kv faults.KV) bool {
-		if safe, ok := faults.Lookup(safeguards, kv.Key); ok && kv.Value != safe {
+		if safe, ok := faults.Lookup(run.Safeguards, kv.Key); ok && kv.Value != safe {
 			return false
 		}
 		return !slices.Contains(keys, kv.Key) || slices.Contains([]string{"clients", "ops", "only", "after"}, kv.Key)

@@ -80,7 +80,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		p.Config = changed(p.Config, setting.TornWritesKey, "off")
 
 		// This is a diagnosis and not a remedy: on Linux, a kill tears pages whatever the sectors are.
-		all = append(all, run.Counterfactual{Change: "if no page could tear (disk.sector=8192 " + setting.TornWritesKey + "=off)", Plan: p})
+		all = append(all, run.Counterfactual{Change: "if no page could tear (disk.sector=8192 " + setting.TornWritesKey + "=off)", Plan: p, PreventsTears: true})
 	}
 	return all
 }
@@ -88,11 +88,11 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 // without runs the smallest plan without each of its faults, with each setting
 // as it should be, and without what each of several clients does.
 func (s *search) without() []run.Counterfactual {
-	unsafe := corrections(s.sc, s.plan)
+	unsafe := s.sc.Corrections(s.plan)
 
 	var others []run.Counterfactual
 	for _, kv := range s.plan.Config {
-		_, safeguard := faults.Lookup(safeguards, kv.Key)
+		_, safeguard := faults.Lookup(run.Safeguards, kv.Key)
 		tried := slices.ContainsFunc(unsafe, func(c run.Counterfactual) bool { return c.Unsafe == kv })
 		if !safeguard && !tried && kv.Key != demandKey && !slices.Contains(sizing, kv.Key) {
 			others = append(others, withoutSetting(s.plan, kv))

@@ -46,7 +46,7 @@ func (w *watch) classify(v checkers.Verdict) *anomaly {
 	if v.Check == "durable" && v.Evidence.LSN != nil && len(c.named) > 0 {
 		return c.truncated(c.named[0])
 	}
-	if v.Check == "durable" && len(c.named) > 0 && c.named[0].Reads() { // a write came back, which explainLoss describes
+	if v.Check == "durable" && len(c.named) > 0 && c.named[0].Reads() { // a write came back, which the check's own words describe
 		return nil
 	}
 	named := c.find(c.named, func(int64) []*checkers.Op { return c.named })

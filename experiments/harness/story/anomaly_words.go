@@ -1,11 +1,10 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 
 	"tornpage/checkers"
-	"tornpage/faults"
 	"tornpage/internal/format"
 )
 
@@ -36,8 +35,8 @@ func (w *watch) headline(a *anomaly) string {
 	}
 	if a.kind == lostWrite {
 		text := fmt.Sprintf("Key %d lost a %s that was acknowledged to %s", a.key, change, whoAsks(a.write))
-		if losses := w.failoverAndDiskLosses(a); len(losses) > 0 {
-			text += ", after " + format.List(losses)
+		if failover := w.failoverOf(a); failover != "" {
+			text += ", after " + failover
 		}
 		return text + "."
 	}
@@ -45,10 +44,7 @@ func (w *watch) headline(a *anomaly) string {
 	reader, subject := whoAsks(a.read), fmt.Sprintf("key %d%s", a.key, w.route(a.read))
 	switch {
 	case a.kind == lostRead:
-		loss := "a crash"
-		if losses := w.failoverAndDiskLosses(a); len(losses) > 0 {
-			loss = format.List(losses)
-		}
+		loss := cmp.Or(w.failoverOf(a), "a crash")
 		return fmt.Sprintf("Dirty read of key %d%s: %s sees an unacknowledged write, which is lost after %s.", a.key, w.route(a.shownBy), whoAsks(a.shownBy), loss)
 	case a.kind == earlyRead:
 		return fmt.Sprintf("Early read of key %d%s: %s sees a commit before the writer shows it, so a later read by %s goes back.",
@@ -58,7 +54,8 @@ func (w *watch) headline(a *anomaly) string {
 	case a.kind == missedOwnWrite:
 		return fmt.Sprintf("Stale read of %s: %s misses its own write.", subject, reader)
 	case a.read.Kind == checkers.CAS && a.read.OK:
-		return lostUpdate(a.read, a.write, a.want)
+		return fmt.Sprintf("Lost update on key %d: a compare-and-set that expected %s overwrote %s, written by %s.",
+			a.key, value(a.read.Old), value(a.want), whoAsks(a.write))
 	case a.kind == backwardRead:
 		return fmt.Sprintf("Non-monotonic read of %s: %s sees an older value than %s saw before.", subject, reader, whoAsks(a.shownBy))
 	case a.want == 0:
@@ -67,11 +64,6 @@ func (w *watch) headline(a *anomaly) string {
 		return fmt.Sprintf("Stale read of %s: %s finds it empty after an acknowledged write.", subject, reader)
 	}
 	return fmt.Sprintf("Stale read of %s: %s sees an overwritten value.", subject, reader)
-}
-
-func lostUpdate(swap, write *checkers.Op, written uint64) string {
-	return fmt.Sprintf("Lost update on key %d: a compare-and-set that expected %s overwrote %s, written by %s.",
-		swap.Keys[0], value(swap.Old), value(written), whoAsks(write))
 }
 
 // route says where a read was answered, with a leading space. It is empty for the writer.
@@ -88,29 +80,13 @@ func (w *watch) route(read *checkers.Op) string {
 	return ""
 }
 
-// failoverAndDiskLosses names what preceded the loss of a write, other than a plain crash.
-func (w *watch) failoverAndDiskLosses(a *anomaly) (events []string) {
-	if a.recovery == nil {
-		return nil
+// failoverOf names the failover whose recovery lost a write, or returns "".
+func (w *watch) failoverOf(a *anomaly) string {
+	if a.recovery == nil || a.recovery.End == 0 { // servers that write side by side have no common WAL
+		return ""
 	}
-
-	until := a.recovery.OpenedAt
-	if a.read != nil {
-		until = a.read.Return
+	if previous := w.boot(uint64(a.recovery.OpenedAt) - 1); previous != nil && previous.Host != a.recovery.Host {
+		return fmt.Sprintf("the failover from %s to %s", previous.Host, a.recovery.Host)
 	}
-	isDiskLoss := func(step int) bool {
-		event := int64(w.first.Effects[step].Event)
-		return slices.Contains(w.plan.Steps[step].Action.Kinds(), faults.KindLose) && a.write.Call <= event && event <= until
-	}
-	for _, g := range w.groupFaults(isDiskLoss) {
-		events = append(events, g.String())
-	}
-
-	if previous := w.boot(uint64(a.recovery.OpenedAt) - 1); previous != nil && tookOver(a.recovery, previous) {
-		events = append(events, fmt.Sprintf("the failover from %s to %s", previous.Host, a.recovery.Host))
-	}
-	return events
+	return ""
 }
-
-// tookOver reports whether a boot continues the WAL of another host. Servers that write side by side have no common WAL.
-func tookOver(b, previous *checkers.Boot) bool { return b.Host != previous.Host && b.End != 0 }

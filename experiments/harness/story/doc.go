@@ -28,62 +28,31 @@
 //	    have: #event=1184 shows the state after event 1184.
 //	T6  Undecided is never shown as passed.
 //
-// # Not promised
+// # Causes
 //
-//   - The bug. A report shows what happened, and which changes of the plan made the
-//     failure go away. Its cause names faults, and only those that reruns have confirmed.
-//   - Every message, operation and page: those that a verdict names come first.
-//
-// # Decisive faults
-//
-// A report calls a fault decisive if both of these hold:
-//
-//   - It took effect. A disk or network fault must have affected a disk call or a message.
-//     Kills, power failures, pauses, delays and clock faults always count.
-//   - The failure needs it. The plan passes without it, also with up to ten other seeds.
-//
-// Every such fault is listed, including one that the failure needs only for its timing. Of
-// two faults that each suffice, neither is decisive. The HTML report also marks the power
-// failure that tore a page, if the run passes with atomic page writes, unless the plan fails
-// without that step too. For a plan that was not shrunk, these reruns are made only up to
-// 8 faults and 200,000 events.
-//
-// The cause lists the decisive faults. It also lists several faults of one kind, none of
-// them decisive, if the plan passes without all of them.
+// A story states facts from the run's record, the verdicts of its checks, and a cause. The cause has
+// only what the paired test of package rerun has shown: steps, unsafe settings, and a torn page if the
+// plan passes once no page can tear. A step counts too if the plan fails without it only after the final
+// power cut. For a plan that was not shrunk, those reruns are made only up to 8 faults and 2 million events.
 //
 // # The timeline
 //
-// The timeline leaves out faults that affected no disk call or message, and shows equal faults at
-// the same time as one step. It leaves out the final power cut if that follows the violation.
-// For a user's own servers it has every signal, crash and restart, up to 40. It also has the three
-// rarest marks before the failure, and the last three different log lines. The last disk error of
-// each kind counts as a rare mark.
+// The timeline is that of the run's record up to the failure, with the operations that the verdict names.
+// For a user's own servers it has every signal, crash and restart, up to 40. It also has the three rarest
+// marks before the failure, and the last three different log lines. The last disk error of each kind counts as a rare mark.
 //
 // "Client 1" is the process c1 of the plan. "The final check" is the client that reads everything
 // after the last recovery; a checker's own message calls it client 0.
 //
-// The line "cause" is absent if the failure needs no fault, or if the plan is too large to rerun
-// without each of its faults. In that case, shrink the plan first.
-//
 // # Design decisions
 //
-//   - Going back in time reruns the plan. Inspection reads copies of the disks, since
-//     reading the originals would draw faults.
 //   - The report runs a plan twice: once to locate the failure, once to record detail near
 //     it. Its timeline is spaced by events, because half a millisecond of a commit needs
 //     more room than a long wait. Scripts are allowed by hash.
-//   - Verdicts carry evidence as values, and reports never parse a check's message. Only a
-//     page named in a server's own error is read from text, in the runner, because such
-//     errors cross the client protocol as strings.
-//   - A fault is decisive only by experiment: it affected something, and the plan passes
-//     without it. Guessing from the kind of fault blamed idle ones.
+//   - Verdicts and errors carry evidence as values, and reports never parse their messages.
 //   - The reruns for the line "chance" end the active faults, and keep the clients' operations. The
 //     chance then jumps at the damage, not at the start of a long fault or at the read that saw it.
 //
-// Reading route: story.go (the data), watch.go (how it is gathered) with acts.go,
-// traffic.go, pagewatch.go and rawlog.go; events.go (what is told) with
-// tellings.go, harm.go and merge.go; verdicts.go, stall.go, cause.go and words.go (in which words); lanes.go,
-// state.go, pages.go, records.go; text.go; html.go with page.html, page.css and page.js,
-// diagram.go, reach.go, portrait.go. The part that every run has: overview.go with uptime.go and operations.go;
-// timeline.go, timeline_operations.go and overview.html.
+// Reading route: story.go (the data), watch.go (how it is gathered), cause.go, events.go (what the timeline
+// has), verdicts.go (the headline), text.go and html.go. The part that every run has starts in overview.go.
 package story

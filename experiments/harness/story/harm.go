@@ -6,93 +6,70 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
-	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
 
-// harm is what the plan did. It leaves out faults that affected nothing.
-func (w *watch) harm() (all []telling) {
-	idle := map[string]bool{} // by slot
-	for _, a := range w.acts.all {
-		t := telling{weight: weights[a.rank], rank: a.rank, plural: a.plural, target: a.target, Event: Event{
-			Event: a.event, At: a.at, Lane: a.lane, Kind: Fault, Text: a.text,
-		}}
-		if a.over {
-			t.weight, t.rank, t.Kind = ofContext, 0, Boot
-		} else if a.step > 0 && a.step <= len(w.run.Effects) && w.run.Effects[a.step-1].At == a.at { // else an overlapping fault has ended
-			t.step, idle[a.slot] = a.step, w.run.Effects[a.step-1].Hits == 0
-		}
-		if !idle[a.slot] {
-			all = append(all, t)
-		}
-	}
+// entries are those of the record's timeline. It marks the decisive steps of a cause, and the
+// final power cut if that tore a page, unless a decisive step did so too.
+func (w *watch) entries(c cause) (all []telling) {
+	refusal, steps := w.refusal(), c.decisive
+	hasExited, needsTear := false, c.isTear
+	for _, e := range w.first.Record().Timeline(run.IsServer, steps) {
+		t := telling{entry: e, weight: [...]int{1: ofContext, ofFault, ofCrash}[e.Weight()]}
+		t.Event = Event{Event: uint64(e.Event), At: e.At, Kind: Crash, Text: e.Text, More: e.More, Lane: e.Names[0], OtherLanes: strings.Join(e.Names[1:], " ")}
+		t.lifecycle = e.Kind != trace.Fault && e.Kind != trace.Mark && slices.ContainsFunc(e.Names, w.holdsServer)
 
-	// Only the last of equal faults keeps its weight. The others would displace the crashes of a large plan.
-	for i := range all {
-		if slices.ContainsFunc(all[i+1:], func(later telling) bool { return later.Text == all[i].Text }) {
-			all[i].weight = min(all[i].weight, ofFault)
+		switch e.Kind {
+		case trace.Fault:
+			if t.Kind = Fault; e.IsEnd {
+				t.Kind = Boot
+			}
+		case trace.Mark:
+			t.Kind = Note
+		case trace.Exit:
+			if t.Kind, t.weight = Refuse, ofRecovery; hasExited {
+				t.weight = ofRepeat
+			}
+			if hasExited = true; w.showsFailure(e.Boot, refusal) {
+				t.weight = ofBreach
+			}
+		case trace.Boot:
+			// Other servers have restarted when they accept clients again.
+			listens := slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == t.Lane })
+			if !w.isCustom() || !t.lifecycle || e.Boot.Number == 1 || listens {
+				continue
+			}
+			t.Kind, t.weight = Boot, ofRecovery
+		case trace.Panic: // breach tells it
+			continue
 		}
+
+		if e.Steps != nil && slices.Contains(steps, e.Steps[0]) || e.IsFinal && e.TorePage && needsTear {
+			t.Decisive, t.weight, needsTear = true, ofDecisive, needsTear && !e.TorePage
+		} else if slices.ContainsFunc(e.Steps, func(step int) bool { return slices.Contains(c.steps.Steps(), step) }) {
+			t.weight = ofDecisive
+		}
+		all = append(all, t)
 	}
 	return all
 }
 
-// ends are how processes died, and how they came back.
-func (w *watch) ends() (all []telling) {
-	record := w.first.Record()
-	refused, refusal := 0, w.refusal()
-	for _, l := range w.lives {
-		t := telling{Event: Event{Event: uint64(l.Event), At: l.At, Lane: l.Name, Kind: Crash}}
-		t.Text, t.More = record.Describe(l, w.reason)
-		t.lifecycle = run.IsServer(l.Name) && (l.Cut == nil || len(l.Cut.Disks) > 0)
-
-		switch l.Kind {
-		case trace.PowerOff:
-			if l.Cut.Final {
-				continue
-			}
-			t.weight, t.rank, t.step = ofIdle, rankIdle, l.Step
-			t.plural, t.target = "TARGETS lose power.", l.Name
-			if t.losses = record.LossesOf(*l.Cut); t.losses.String() != "" {
-				t.weight, t.rank, t.tore = ofCrash, rankPower, t.losses.TornPages > 0
-			}
-		case trace.Kill:
-			t.weight, t.rank, t.step = ofCrash, rankKill, l.Step
-			if isClient(l.Name) {
-				t.weight = ofIdle
-			}
-			if _, t.tore = record.TornByKill(l.Boot); t.More == "" {
-				t.plural, t.target = "TARGETS are killed; their files and the OS page cache survive.", l.Name
-			}
-		case trace.Exit:
-			t.weight, t.Kind = ofRecovery, Refuse
-			if refused++; refused > 1 {
-				t.weight = ofRepeat
-			}
-			if refusal != nil && w.verdict.Check == "progress" && l.Name == refusal.Host && l.Boot.Number == refusal.Boot {
-				t.weight = ofBreach // the headline names it
-			}
-		case trace.Boot:
-			// Other servers have restarted when they accept clients again.
-			listens := slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == l.Name })
-			if !w.isCustom() || !run.IsServer(l.Name) || l.Boot.Number == 1 || listens {
-				continue
-			}
-			t.weight, t.Kind = ofRecovery, Boot
-		default:
-			continue
-		}
-		all = append(all, t)
+// holdsServer reports whether a name is that of a server, or of a machine with disks.
+func (w *watch) holdsServer(name string) bool {
+	if disks, isMachine := w.world.Disks[name]; isMachine {
+		return len(disks) > 0
 	}
+	return run.IsServer(name)
+}
 
-	for _, z := range w.zeroed {
-		e := Event{Event: z.event, At: z.at, Lane: z.process, Kind: Refuse, Text: z.process + " replaces a damaged page with zeros; its rows are lost."}
-		if z.repeats > 0 {
-			e.More = fmt.Sprintf("This repeats %s.", format.Plural(z.repeats, "time"))
-		}
-		all = append(all, telling{Event: e, weight: ofCrash, lifecycle: true})
+// showsFailure reports whether the exit of a boot is what the headline names.
+func (w *watch) showsFailure(b *narrative.Boot, refusal *checkers.Exit) bool {
+	if w.verdict.Check == "exits" {
+		return uint64(b.End.Event) == w.seen
 	}
-	return slices.Concat(all, w.shutdowns(), w.finalCut(), w.boots())
+	return w.verdict.Check == "progress" && refusal != nil && b.Process == refusal.Host && b.Number == refusal.Boot
 }
 
 // shutdowns are the signals that a user's servers got, and their exits after those.
@@ -100,7 +77,7 @@ func (w *watch) shutdowns() (all []telling) {
 	for _, n := range w.run.Evidence.Shutdowns() {
 		text := fmt.Sprintf("%s %s.", n.Process, strings.TrimSuffix(truncate(n.Log), "."))
 		e := Event{Event: uint64(n.Event), At: n.At, Lane: n.Process, Kind: Crash, Text: text}
-		all = append(all, telling{Event: e, weight: ofCrash, target: text, lifecycle: true})
+		all = append(all, telling{Event: e, weight: ofCrash, lifecycle: true})
 	}
 	return all
 }
@@ -129,6 +106,9 @@ func (w *watch) boots() (all []telling) {
 				e.More = fmt.Sprintf("The acknowledged commit was at %v.", o.Token)
 				weight, lost = ofBreach, true
 			}
+			if weight != ofBreach && w.isRestartedOften(b) {
+				continue
+			}
 		}
 		all = append(all, telling{Event: e, weight: weight, lifecycle: b.Boot > 1 || listenedBefore})
 	}
@@ -148,9 +128,13 @@ func (w *watch) lostBy(b checkers.Boot) *checkers.Op {
 	return o
 }
 
-func verb(n int, one, many string) string {
-	if n == 1 {
-		return one
+// isRestartedOften reports whether a server opens three more times between a boot and the failure, as in a crash loop.
+func (w *watch) isRestartedOften(b checkers.Boot) bool {
+	later := 0
+	for _, other := range w.run.History.Boots {
+		if other.Host == b.Host && b.OpenedAt < other.OpenedAt && uint64(other.OpenedAt) <= w.seen {
+			later++
+		}
 	}
-	return many
+	return later >= 3
 }

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/faults"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
@@ -55,13 +56,13 @@ func (w *watch) draw(s *Story, told []telling) {
 	}
 	s.Bars = append(s.Bars, w.faultBars(x)...)
 	s.Bars = append(s.Bars, w.downBars(x)...)
-	for _, a := range w.traffic.arrows {
-		if on[a.From] && on[a.To] {
+	for _, e := range w.traffic[:min(len(w.traffic), maxArrows)] {
+		if a := arrowOf(e); on[a.From] && on[a.To] {
 			s.Arrows = append(s.Arrows, a)
 		}
 	}
-	if w.traffic.lost > 0 {
-		s.Cut = append(s.Cut, format.Plural(w.traffic.lost, "more message")+" and disk calls are not shown.")
+	if left := len(w.traffic) - maxArrows; left > 0 {
+		s.Cut = append(s.Cut, format.Plural(left, "more message")+" and disk calls are not shown.")
 	}
 	s.Reached = w.reached(x)
 	s.foldIdleLanes(told)
@@ -72,7 +73,7 @@ func (w *watch) draw(s *Story, told []telling) {
 func (s *Story) foldIdleLanes(told []telling) {
 	active := map[string]bool{}
 	for _, t := range told {
-		for _, name := range append(t.lanes(), t.losses.Disks...) {
+		for _, name := range append(t.lanes(), t.entry.Losses.Disks...) {
 			active[name] = true
 		}
 	}
@@ -134,11 +135,11 @@ func (w *watch) lanes(s *Story, ops []*checkers.Op) {
 		}
 	}
 	left := 0
-	for _, p := range w.names {
+	for _, p := range w.first.Record().Processes {
 		switch {
 		case !isClient(p):
 		case clients[p]:
-			s.Lanes = append(s.Lanes, Lane{Name: p, Kind: "client", Machine: w.machineOf[p]})
+			s.Lanes = append(s.Lanes, Lane{Name: p, Kind: "client", Machine: w.world.MachineOf[p]})
 		case p != auditor:
 			left++
 		}
@@ -146,13 +147,13 @@ func (w *watch) lanes(s *Story, ops []*checkers.Op) {
 	if left > 0 {
 		s.Cut = append(s.Cut, format.Plural(left, "more client")+" not involved in the failure: not shown.")
 	}
-	for _, p := range w.names {
+	for _, p := range w.first.Record().Processes {
 		if !isClient(p) {
-			s.Lanes = append(s.Lanes, Lane{Name: p, Kind: "process", Machine: w.machineOf[p]})
+			s.Lanes = append(s.Lanes, Lane{Name: p, Kind: "process", Machine: w.world.MachineOf[p]})
 		}
 	}
-	for _, m := range w.machines {
-		for _, d := range w.disks[m] {
+	for _, m := range w.world.Machines {
+		for _, d := range w.world.Disks[m] {
 			s.Lanes = append(s.Lanes, Lane{Name: m + "/" + d, Kind: "disk", Machine: m})
 		}
 	}
@@ -160,29 +161,27 @@ func (w *watch) lanes(s *Story, ops []*checkers.Op) {
 
 // faultBars are faults that last.
 func (w *watch) faultBars(x window) (bars []Bar) {
-	open := map[string]int{}
-	for _, a := range w.acts.all {
-		if a.slot == "" || a.lane == "" {
-			continue
-		}
-		if i, ok := open[a.slot]; ok {
-			bars[i].To = a.event
-			delete(open, a.slot)
-		}
-		if !a.over {
-			open[a.slot] = len(bars)
-			bars = append(bars, Bar{Lane: a.lane, Kind: "fault", From: a.event, Text: a.brief})
+	for _, s := range w.lastingFaults() {
+		if x.has(uint64(s.Event), uint64(s.EndEvent)) {
+			bars = append(bars, Bar{Lane: s.Lane(), Kind: "fault", From: uint64(s.Event), To: uint64(s.EndEvent), Text: s.Action.String()})
 		}
 	}
-	return slices.DeleteFunc(bars, func(b Bar) bool { return !x.has(b.From, b.To) })
+	return bars
+}
+
+// lastingFaults leaves out crashes, which show as the times for which processes are down.
+func (w *watch) lastingFaults() []narrative.Step {
+	return slices.DeleteFunc(w.first.Record().Faults(), func(s narrative.Step) bool {
+		return !faults.Lasting(s.Action) || faults.Describe(s.Action).Sentence == nil
+	})
 }
 
 // downBars are the times at which processes did not run.
 func (w *watch) downBars(x window) (bars []Bar) {
 	open := map[string]int{}
 	for _, l := range w.lives {
-		for _, p := range w.names {
-			if p != l.Name && w.machineOf[p] != l.Name {
+		for _, p := range w.first.Record().Processes {
+			if p != l.Name && w.world.MachineOf[p] != l.Name {
 				continue
 			}
 			at, down := open[p]

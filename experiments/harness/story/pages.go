@@ -80,12 +80,6 @@ func (p *Page) show(id page.ID, good, old, bad *page.Page) {
 	}
 }
 
-// showRaw is show for a page of no known layout, part of which is older again.
-func (p *Page) showRaw(good, bad *page.Page) {
-	both := [3]*page.Page{good, bad, bad}
-	p.Versions = []Version{{"good", letters("good", both), cells(good, false)}, {"bad", letters("bad", both), cells(bad, false)}}
-}
-
 // letters compares the sectors of one version with those of the others: good,
 // old and bad.
 func letters(role string, all [3]*page.Page) string {

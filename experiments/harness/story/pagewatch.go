@@ -6,21 +6,15 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments/harness/pagehistory"
-	"tornpage/internal/format"
-	"tornpage/sim"
-	"tornpage/sim/simdisk"
-	"tornpage/sim/trace"
 )
 
 const sector = pagehistory.SectorSize
 
-// pageWatch finds the page, or the block of a log, that a failure report draws.
+// pageWatch finds the page that a failure report draws.
 type pageWatch struct {
 	history pagehistory.History
 	seen    uint64 // the event at which the failure showed
 	bad     *badPage
-	cuts    []powerCut                // for files without pages
-	under   map[string]*simdisk.Image // of disks that lose power at this moment
 }
 
 // badPage is what storage gave for a page as of an LSN; nil: there is none.
@@ -28,13 +22,6 @@ type badPage struct {
 	id  page.ID
 	at  page.LSN
 	got *page.Page
-}
-
-// powerCut is a disk just before a loss of power, and just after.
-type powerCut struct {
-	event         uint64
-	disk          string
-	before, after *simdisk.Image
 }
 
 func (w *pageWatch) wrong(id page.ID, at page.LSN, got *page.Page) {
@@ -45,39 +32,7 @@ func (w *pageWatch) wrong(id page.ID, at page.LSN, got *page.Page) {
 	}
 }
 
-// before is called when a machine loses power, and after once one of its disks
-// has settled. Images share bytes with the disk and change nothing.
-func (w *pageWatch) before(world *sim.World, machine string, e *trace.Event) {
-	if e.N > w.seen {
-		return
-	}
-	w.under = map[string]*simdisk.Image{}
-	for _, name := range world.Disks(machine) {
-		if d, err := world.Disk(machine, name); err == nil {
-			w.under[name] = d.Image()
-		}
-	}
-}
-
-func (w *pageWatch) after(world *sim.World, machines []string, e *trace.Event) {
-	if e.N > w.seen {
-		return
-	}
-	machine := machines[e.A>>8]
-	name := world.Disks(machine)[e.A&0xff]
-	d, err := world.Disk(machine, name)
-	if err != nil {
-		return
-	}
-	const most = 16
-	if len(w.cuts) == most {
-		w.cuts = slices.Delete(w.cuts, 0, 1)
-	}
-	w.cuts = append(w.cuts, powerCut{e.N, machine + "/" + name, w.under[name], d.Image()})
-}
-
-// tell makes pages for a story: the one that storage gave wrong, or the one that
-// a process names when it refuses, or what a loss of power took from the log.
+// tell returns the page that storage gave wrong, or the torn one at which a server stopped.
 func (w *pageWatch) tell(named *page.ID) []Page {
 	if w.bad != nil {
 		return []Page{w.returned()}
@@ -87,7 +42,7 @@ func (w *pageWatch) tell(named *page.ID) []Page {
 			return []Page{p}
 		}
 	}
-	return w.lost()
+	return nil
 }
 
 func (w *pageWatch) name(id page.ID) string { return w.history.Name(id) }
@@ -173,44 +128,4 @@ func (w *pageWatch) refused(id page.ID) (Page, bool) {
 		return p, true
 	}
 	return Page{}, false
-}
-
-// lost is what the last loss of power took from files that are no relations: the
-// log, or whatever an engine has.
-func (w *pageWatch) lost() []Page {
-	for _, c := range slices.Backward(w.cuts) {
-		if c.before == nil {
-			continue
-		}
-		was, errBefore := c.before.Start(simdisk.Config{}, 0)
-		now, errAfter := c.after.Start(simdisk.Config{}, 0)
-		if errBefore != nil || errAfter != nil {
-			continue
-		}
-
-		for _, name := range was.List() {
-			if isRelation(name) {
-				continue
-			}
-			for offset := 0; ; offset += page.Size {
-				var good, bad page.Page
-				if was.Peek(name, good[:], int64(offset)) == 0 {
-					break
-				}
-				now.Peek(name, bad[:], int64(offset))
-				if good != bad {
-					p := Page{Name: fmt.Sprintf("%s/%s, bytes from %s", c.disk, name, format.Count(offset)), Event: c.event,
-						What: "The power failure discarded unsynced writes."}
-					p.showRaw(&good, &bad)
-					return []Page{p}
-				}
-			}
-		}
-	}
-	return nil
-}
-
-func isRelation(file string) bool {
-	_, ok := pagehistory.RelationFiles(file, 0)
-	return ok
 }

@@ -28,7 +28,7 @@ type logged struct {
 }
 
 func (w *watch) took(record run.WALRecord) {
-	r := logged{end: record.End, event: w.log.event, host: record.Server, name: record.Name, ids: record.Pages}
+	r := logged{end: record.End, event: w.world.Latest(), host: record.Server, name: record.Name, ids: record.Pages}
 	if len(record.Pages) > 0 {
 		r.pages = w.pages.name(record.Pages[0])
 	}

@@ -17,13 +17,16 @@ import (
 // explainStop: the database does not work any more.
 func (w *watch) explainStop(v *Verdict) {
 	stall := w.first.Stall
-	if e := w.refusal(); e != nil && stall.Mistuned == "" {
+	if e := w.refusal(); e != nil {
 		problem := "fails to start"
 		if slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool { return b.Host == e.Host && b.Boot == e.Boot }) {
 			problem = "exits after every start"
 		}
 		v.What = fmt.Sprintf("%s %s: %s.", e.Host, problem, strings.TrimSuffix(w.startError(e), "."))
-		v.Want, v.Got = "recovery succeeds", w.reason(e.Reason)
+		return
+	}
+	if id := w.verdict.Evidence.Page; id != nil {
+		v.What = fmt.Sprintf("A server stops at %s, which is damaged.", w.pages.name(*id))
 		return
 	}
 	if last := w.first.Evidence.LastError(w.verdict.Evidence.Worker); last.Count > 0 {
@@ -47,12 +50,21 @@ func (w *watch) explainStop(v *Verdict) {
 	}
 }
 
+// explainExit names the server that exited with an unexpected error.
+func (w *watch) explainExit(v *Verdict) {
+	for _, e := range w.first.History.Exits {
+		if e.Event == w.verdict.Evidence.Event {
+			v.What = fmt.Sprintf("%s exits unexpectedly: %s.", e.Host, strings.TrimSuffix(w.startError(&e), "."))
+		}
+	}
+}
+
 // explainEndlessFault names a fault that was still active when a check ran out of time.
 // The fault may be harmless, so any other known cause comes first.
 func (w *watch) explainEndlessFault(v *Verdict, fault string) {
 	stall := w.first.Stall
 	failedCalls := w.first.Evidence.LastError(w.verdict.Evidence.Worker).Count
-	hasOtherCause := w.refusal() != nil || failedCalls > 0 || stall.Unmet != "" || stall.Mistuned != ""
+	hasOtherCause := w.refusal() != nil || failedCalls > 0 || stall.Unmet != ""
 	if w.verdict.Check == "progress" && hasOtherCause {
 		w.explainStop(v)
 		v.What += " Also, " + fault + "."
@@ -100,7 +112,7 @@ func (w *watch) recovered(first, last checkers.Exit, end uint64) bool {
 	})
 }
 
-// startError says briefly why a server refuses to start.
+// startError says briefly why a server has exited.
 func (w *watch) startError(e *checkers.Exit) string {
 	for _, b := range w.first.Record().Boots {
 		corrupt, ok := errors.AsType[*page.Corrupt](b.Reason)

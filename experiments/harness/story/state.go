@@ -67,8 +67,8 @@ func (w *watch) processChanges() (all []Change) {
 			}
 			set(l, l.Name, value, false)
 		case trace.PowerOff:
-			for _, p := range w.names {
-				if w.machineOf[p] == l.Name {
+			for _, p := range w.first.Record().Processes {
+				if w.world.MachineOf[p] == l.Name {
 					set(l, p, "down: "+downReason(l), true)
 				}
 			}
@@ -90,15 +90,12 @@ func (w *watch) killed(client string) bool {
 }
 
 func (w *watch) faultChanges() (all []Change) {
-	for _, a := range w.acts.all {
-		if a.slot == "" {
-			continue
+	for _, s := range w.lastingFaults() {
+		name := fmt.Sprintf("step %d", s.Number)
+		all = append(all, Change{uint64(s.Event), ofFaults, name, s.Action.String(), true})
+		if s.EndEvent != 0 {
+			all = append(all, Change{Event: uint64(s.EndEvent), Group: ofFaults, Name: name})
 		}
-		c := Change{Event: a.event, Group: ofFaults, Name: a.slot, Value: a.brief, Bad: true}
-		if a.over {
-			c.Value, c.Bad = "", false
-		}
-		all = append(all, c)
 	}
 	return all
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,8 +32,8 @@ type Story struct {
 	Others   []Verdict     `json:"others,omitempty"` // other checks that did not hold
 	// Cause names the faults and settings that reruns have shown to cause the failure, if any.
 	Cause string `json:"cause,omitempty"`
-	// During names the faults without which this seed passes, if too few other seeds fail to show that they are causes.
-	During string `json:"during,omitempty"`
+	// Unsafe lists the settings that turn off a safeguard or weaken a guarantee, unless Cause names some.
+	Unsafe []string `json:"unsafe,omitempty"`
 	// Beyond says how the plan exceeds the faults that the design tolerates, if it does.
 	Beyond string `json:"beyond_tolerance,omitempty"`
 	// Unpromised lists the guarantees that the plan demands and the design does not promise under its settings.
@@ -76,6 +75,17 @@ type Story struct {
 // Headline returns the first line of a report in text: the scenario, the seed, the check and what went wrong.
 func (s *Story) Headline() string {
 	return fmt.Sprintf("%s seed %d: %s %s: %s", s.Scenario, s.Seed, s.Verdict.Check, s.Verdict.Result, s.Verdict.What)
+}
+
+// Notes returns a sentence for each way in which the plan asks for more than the design offers.
+func (s *Story) Notes() (notes []string) {
+	if s.Beyond != "" {
+		notes = append(notes, "The plan exceeds what the design tolerates: "+s.Beyond)
+	}
+	if s.Unpromised != "" {
+		notes = append(notes, "The plan demands "+s.Unpromised+", which the design does not promise under these settings.")
+	}
+	return notes
 }
 
 // Verdict is a check's answer in plain words.
@@ -181,6 +191,8 @@ type Without struct {
 	Plan   string `json:"plan"`
 	// Decisive says that the change left out a fault that took effect and that the failure needs.
 	Decisive bool `json:"decisive,omitempty"`
+	// InCause says that Story.Cause names what the change left out.
+	InCause bool `json:"in_cause,omitempty"`
 }
 
 // Setting is a setting of the plan.
@@ -197,7 +209,7 @@ type Mark struct {
 	Count uint64 `json:"count"`
 }
 
-// Line is one of the raw log.
+// Line is an event, or a line that a process logged.
 type Line struct {
 	Event uint64 `json:"e"`
 	Text  string `json:"t"`
@@ -230,19 +242,13 @@ func Tell(sc run.Scenario, p faults.Plan, more More) (*Story, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !more.NoReruns && more.MaxEvents == 0 {
+
+	w.mayRerun = !more.NoReruns && more.MaxEvents == 0
+	if w.mayRerun && w.first.Events <= rerunEvents {
 		w.reruns = cmp.Or(more.Reruns, rerun.Of(context.Background(), sc, w.first))
 	}
-	causes, err := w.causes(more)
-	if err != nil {
+	if more.Without, err = w.counterfactuals(more.Without); err != nil {
 		return nil, err
 	}
-	isRepeated := func(c run.Counterfactual) bool {
-		return slices.ContainsFunc(causes, func(o run.Counterfactual) bool { return o.Change == c.Change || o.Step == c.Step && c.Step > 0 })
-	}
-	more.Without = slices.Concat(causes, slices.DeleteFunc(slices.Clone(more.Without), isRepeated))
-	if more.Without, err = w.withSettings(more.Without); err != nil {
-		return nil, err
-	}
-	return w.tell(more, causes)
+	return w.tell(more), nil
 }

@@ -6,8 +6,10 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/internal/format"
 	"tornpage/sim/simdisk"
+	"tornpage/sim/trace"
 )
 
 // operations are those that the verdict names: what was asked and what came of
@@ -140,28 +142,22 @@ func (w *watch) belief(o *checkers.Op) []telling {
 	}
 	for _, p := range w.positions {
 		if p.Name == "durable" && p.Event >= o.Call && p.Event <= o.Return && p.LSN >= o.Token {
-			t := telling{weight: ofBelief, Event: Event{
+			return []telling{{weight: ofFlush, Event: Event{
 				Event: uint64(p.Event), At: w.first.TimeOf(uint64(p.Event)), Lane: p.Host, Kind: Ack,
 				Text: fmt.Sprintf("%s reports its WAL flushed up to %v.", p.Host, p.LSN),
-				More: w.risks[p.Event],
-			}}
-			if t.More != "" {
-				t.rank = rankBelief
-			}
-			return []telling{t}
+			}}}
 		}
 	}
 	return nil
 }
 
-// pageHistory is how the page came to be that the verdict is about: its last
-// changes, and who asked for them.
+// pageHistory is how the page came to be that the verdict is about: its last changes.
 func (w *watch) pageHistory() (all []telling) {
 	id, at, ok := w.suspect()
 	if !ok {
 		return nil
 	}
-	const few, manyKeys = 2, 4
+	const few = 2
 	for i := len(w.records) - 1; i >= 0 && len(all) < few; i-- {
 		r := &w.records[i]
 		if r.end > at || r.event > w.seen || !slices.Contains(r.ids, id) {
@@ -169,29 +165,9 @@ func (w *watch) pageHistory() (all []telling) {
 		}
 		e := Event{Event: r.event, At: w.first.TimeOf(r.event), Lane: r.host, Kind: Write,
 			Text: fmt.Sprintf("%s changes %s (%s, LSN %v).", r.host, w.pages.name(id), r.name, r.end)}
-		if o := w.during(r.event); o != nil {
-			e.More = fmt.Sprintf("%s %s.", format.Capitalize(whoAsks(o)), w.asks(o))
-			if len(o.Keys) > manyKeys {
-				e.More = fmt.Sprintf("%s writes %d keys in one transaction.", format.Capitalize(whoAsks(o)), len(o.Keys))
-			}
-		}
 		all = append(all, telling{Event: e, weight: ofAnswer - len(all)})
 	}
 	return all
-}
-
-// during is the operation that was under way at an event, if there was one only.
-func (w *watch) during(event uint64) (one *checkers.Op) {
-	ops := w.first.History.Ops
-	for i := range ops {
-		if o := &ops[i]; uint64(o.Call) <= event && uint64(o.Return) >= event && !o.Reads() {
-			if one != nil {
-				return nil
-			}
-			one = o
-		}
-	}
-	return one
 }
 
 // meanwhile are the last things that clients did before the failure, for stories
@@ -224,7 +200,7 @@ func (w *watch) breach() []telling {
 	switch w.verdict.Check {
 	case "pages":
 		if b := w.pages.bad; b != nil {
-			e.Text = fmt.Sprintf("%s reads %s: it %s.", w.seenOn, w.pages.name(b.id), w.pages.judge(b).what)
+			e.Text = fmt.Sprintf("%s reads %s: it %s.", w.seenOn(), w.pages.name(b.id), w.pages.judge(b).what)
 		}
 	case "durable":
 		if a := w.anomaly; a != nil && a.kind == lostWrite && a.read != nil {
@@ -253,7 +229,8 @@ func (w *watch) breach() []telling {
 			e.Text, e.More = fmt.Sprintf("Client %d makes no progress.", worker), "The time limit after the end of the faults has passed."
 		}
 	default:
-		if len(w.guilty) == 0 {
+		isExit := slices.ContainsFunc(w.lives, func(l narrative.Transition) bool { return l.Kind == trace.Exit && w.showsFailure(l.Boot, nil) })
+		if len(w.guilty) == 0 && !isExit {
 			e.Text = "The check fails: " + w.finding() + "."
 		}
 	}

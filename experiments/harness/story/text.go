@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/harness/narrative"
 	"tornpage/internal/format"
 )
 
@@ -33,12 +34,9 @@ func (s *Story) Text(detail Detail) []string {
 	}
 
 	field("cause", s.Cause)
-	field("during", s.During)
-	if s.Beyond != "" {
-		field("note", "The plan exceeds what the design tolerates, so this need not be a bug: "+s.Beyond)
-	}
-	if s.Unpromised != "" {
-		field("note", "The plan demands "+s.Unpromised+", which the design does not promise under these settings.")
+	field("unsafe", format.List(s.Unsafe))
+	for _, note := range s.Notes() {
+		field("note", note)
 	}
 	field("expected", v.Want)
 	field("found", v.Got)
@@ -51,14 +49,14 @@ func (s *Story) Text(detail Detail) []string {
 	if detail == Full && v.Said != v.What {
 		field("check", v.Check+" "+v.Result+": "+v.Said)
 	}
-	for _, d := range v.shownDetails(detail) {
+	for _, d := range s.shownDetails(detail) {
 		lines = append(lines, "  "+d)
 	}
 
 	lines = append(lines, "  timeline (event, time):")
 	exit := s.fatalExit()
 	for i, e := range s.Told {
-		lines = append(lines, e.line(detail, e.Kind == Wrong || v.Check == "progress" && i == exit))
+		lines = append(lines, e.line(detail, e.Kind == Wrong || i == exit && (v.Check == "progress" || v.Check == "exits")))
 	}
 
 	field("chance", s.Jump())
@@ -73,7 +71,7 @@ func (s *Story) Text(detail Detail) []string {
 	for i, line := range lines {
 		lines[i] = strings.ReplaceAll(line, "\n", "; ") // a server's error may have several lines
 		if !v.HasSQL() {
-			lines[i] = truncateTo(lines[i], maxLineLength)
+			lines[i] = narrative.Truncate(lines[i], maxLineLength)
 		}
 	}
 	return lines
@@ -105,13 +103,16 @@ func (e Event) line(detail Detail, showsFailure bool) string {
 }
 
 // shownDetails returns the checker's details if the story has no better words for them.
-func (v Verdict) shownDetails(detail Detail) []string {
+func (s *Story) shownDetails(detail Detail) []string {
 	const few, maxStatements = 3, 50
-	switch {
+	switch v := s.Verdict; {
+	case v.Check == "progress" && s.fatalExit() >= 0: // they would repeat the error of that exit
 	case v.HasSQL():
 		return v.Details[max(0, len(v.Details)-maxStatements):]
 	case detail == Full && (v.Want == "" || v.Check == "progress"): // the details of a stall have the servers' errors
-		details := slices.DeleteFunc(slices.Clone(v.Details), func(d string) bool { return d == v.Got })
+		details := slices.DeleteFunc(slices.Clone(v.Details), func(d string) bool {
+			return d == v.Got || strings.Contains(strings.ToLower(v.What), strings.ToLower(d))
+		})
 		if v.Check == "linear" { // only all of its operations together are not linearizable
 			return firstLines(details, maxStatements)
 		}
@@ -134,12 +135,12 @@ func describeSize(s Size) string {
 	return format.Plural(s.Operations, "operation") + " and " + format.Plural(s.Faults, "fault")
 }
 
-// passingChanges lists changes of the plan that make the run pass. The cause has the decisive faults.
+// passingChanges lists changes of the plan that make the run pass, apart from those that the cause names.
 func passingChanges(s *Story) string {
 	const few = 2
 	var changes []string
 	for _, c := range s.Without {
-		if c.Passes && (!c.Decisive || s.Cause == "") && len(changes) < few {
+		if c.Passes && !c.Decisive && !c.InCause && len(changes) < few {
 			changes = append(changes, c.Change)
 		}
 	}

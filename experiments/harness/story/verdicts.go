@@ -3,11 +3,11 @@ package story
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/internal/format"
 	"tornpage/sim"
@@ -21,9 +21,6 @@ func (w *watch) words(v checkers.Verdict) Verdict {
 	}
 	if w.hasOwnWords(v) {
 		said.What = v.What
-	}
-	if v.Check == "exits" && v.Result == checkers.Broken && w.first.FollowsPolicy && w.first.Group().Cause == run.TornPageCause {
-		said.What = "A server exited because it met a torn page."
 	}
 	if w.isCustom() && v.Check == "recovery" {
 		said.Rule = "every kind of operation works again after the faults"
@@ -69,10 +66,10 @@ func (w *watch) explain(v *Verdict) {
 		return
 	}
 	switch w.verdict.Check {
-	case "durable":
-		w.explainLoss(v)
 	case "linear", "atomic", "dirty", "views", "read-your-writes", "monotonic-replicas", "isolation":
 		w.explainRead(v)
+	case "durable":
+		w.explainReappearance(v)
 	case "pages":
 		w.explainPage(v)
 	case "ledger":
@@ -83,6 +80,8 @@ func (w *watch) explain(v *Verdict) {
 		v.Got = w.verdict.What
 	case "progress":
 		w.explainStop(v)
+	case "exits":
+		w.explainExit(v)
 	case "panic":
 		if f := w.first.Failure; f != nil {
 			if message, ok := w.violationMessage(); ok {
@@ -120,27 +119,6 @@ func (w *watch) explainFinding(v *Verdict) {
 	v.What = strings.TrimSuffix(v.What, ".") + ": " + finding + "."
 }
 
-// explainLoss explains a violation of durability in which no read saw an older value.
-func (w *watch) explainLoss(v *Verdict) {
-	if len(w.guilty) < 2 {
-		return
-	}
-	write, read := w.guilty[0], w.guilty[1]
-	key := w.verdict.Evidence.Key
-
-	switch {
-	case key == nil:
-	case write.Reads(): // the check names the read first if a write came back
-		v.What = fmt.Sprintf("A write to key %d reappeared: %s sees it, although it was missing after a recovery.", *key, whoAsks(write))
-		got, _ := observed(write, *key)
-		v.Got = fmt.Sprintf("%s, read by %s at event %s", value(got), whoAsks(write), format.Count(write.Return))
-	case read.Reads():
-		want, _ := stored(write, *key)
-		got, _ := observed(read, *key)
-		w.explainAnomaly(&anomaly{kind: lostWrite, key: *key, want: want, got: got, read: read, write: write, recovery: w.boot(w.seen)}, v)
-	}
-}
-
 // boot is the last boot that had opened at an event.
 func (w *watch) boot(event uint64) (last *checkers.Boot) {
 	boots := w.first.History.Boots
@@ -154,30 +132,11 @@ func (w *watch) boot(event uint64) (last *checkers.Boot) {
 
 // explainRead: somebody saw what it should not have.
 func (w *watch) explainRead(v *Verdict) {
-	if len(w.guilty) > 0 && w.guilty[0].Kind == checkers.CAS {
-		w.explainSwap(v)
-	}
 	if len(w.guilty) == 0 || !w.guilty[0].Reads() {
+		w.explainFinding(v)
 		return
 	}
 	r := w.guilty[0]
-	for _, o := range w.guilty[1:] {
-		if !o.Writes() {
-			continue
-		}
-		for i, k := range o.Keys {
-			n := slices.Index(r.Keys, k)
-			if named := w.verdict.Evidence.Key; n < 0 || n >= len(r.Results) || named != nil && *named != k {
-				continue
-			}
-			if o.Outcome == checkers.Aborted && r.Results[n] == o.Values[i] {
-				v.What = fmt.Sprintf("Aborted read of key %d: %s sees an aborted write by %s.", k, whoAsks(r), whoAsks(o))
-				v.Want = fmt.Sprintf("no effect: the abort was reported to %s at event %s", whoAsks(o), format.Count(o.Return))
-				v.Got = fmt.Sprintf("%s, read at event %s", value(r.Results[n]), format.Count(r.Return))
-				return
-			}
-		}
-	}
 	v.Got = fmt.Sprintf("%s %s and %s", whoAsks(r), w.asks(r), w.got(r))
 	if n := slices.Index(r.Results, corruptValue); n >= 0 && w.verdict.Check == "dirty" {
 		v.What = fmt.Sprintf("Damaged value of key %d: %s reads a value that no client wrote.", r.Keys[n], whoAsks(r))
@@ -186,21 +145,6 @@ func (w *watch) explainRead(v *Verdict) {
 		v.What = fmt.Sprintf("%s read data that was not yet durable.", format.Capitalize(whoAsks(r)))
 		v.Want = fmt.Sprintf("a snapshot at or below the durable LSN, %v at event %s", *durable, format.Count(r.Return))
 		v.Got = fmt.Sprintf("a snapshot at %v", r.Token)
-	}
-}
-
-// explainSwap: a compare-and-set found a value that was no longer there.
-func (w *watch) explainSwap(v *Verdict) {
-	s := w.guilty[0]
-	isEvicted := w.sc.Evicts && s.Old == 0
-	for _, o := range w.guilty[1:] {
-		n := slices.Index(o.Keys, s.Keys[0])
-		if s.OK && !isEvicted && o.Writes() && n >= 0 && o.Values[n] != s.Old && o.Outcome == checkers.Committed {
-			v.What = lostUpdate(s, o, o.Values[n])
-			v.Want = fmt.Sprintf("the compare-and-set by %s fails", whoAsks(s))
-			v.Got = fmt.Sprintf("it committed, and the write by %s was lost", whoAsks(o))
-			return
-		}
 	}
 }
 
@@ -229,58 +173,14 @@ func (w *watch) audit() *checkers.Op {
 	return nil
 }
 
-// reasonLength is how much of a process's reason is shown at once, in letters.
-const reasonLength = 300
-
-// shorten makes a process's reason short enough for people: without the places
-// in the code that wrapped it, what they repeat, and the advice behind it. The
-// whole of it stands with what the checks say.
-func shorten(reason string) string {
-	reason, _, _ = strings.Cut(strings.Join(strings.Fields(reason), " "), "; ")
-	var parts []string
-	for _, p := range strings.Split(reason, ": ") {
-		p = strings.ReplaceAll(p, "rel-", "rel ")
-		i := slices.IndexFunc(parts, func(q string) bool { return strings.HasPrefix(p, q) })
-		if i >= 0 {
-			parts = slices.Delete(parts, i, i+1)
-		}
-		if !slices.Contains(places, p) {
-			parts = append(parts, p)
-		}
-	}
-	return truncate(strings.Join(parts, ": "))
-}
-
-// reason is the reason of an exit as a report shows it. Only the built-in engine's
-// errors have parts that are safe to leave out.
-func (w *watch) reason(text string) string {
-	if w.isCustom() {
-		return truncate(text)
-	}
-	return shorten(text)
-}
+// reason is the error of an exit as a report shows it.
+func (w *watch) reason(text string) string { return w.first.Record().Reason(text) }
 
 // isCustom reports whether the run is of a user's engine, and not of a storage design.
 func (w *watch) isCustom() bool { return !w.sc.HasPages }
 
-// truncate limits a text to reasonLength.
-func truncate(text string) string { return truncateTo(text, reasonLength) }
-
-// longWord matches a value that would crowd out the rest of a message, and captures its start and its final punctuation.
-var longWord = regexp.MustCompile(`(\S{40})\S{60,}?(["':,]*(?:\s|$))`)
-
-func truncateTo(text string, letters int) string {
-	if len(text) > letters {
-		text = longWord.ReplaceAllString(text, "$1...$2")
-	}
-	if r := []rune(text); len(r) > letters {
-		return string(r[:letters]) + "..."
-	}
-	return text
-}
-
-// places are what errors begin with.
-var places = []string{"does not open", "local", "remote", "follower", "page host"}
+// truncate limits the text of a user's server.
+func truncate(text string) string { return narrative.System{}.Reason(text) }
 
 // showedAt is the event at which the failure showed.
 func (w *watch) showedAt() uint64 {
@@ -288,6 +188,8 @@ func (w *watch) showedAt() uint64 {
 	switch {
 	case v.Check == "panic":
 		return uint64(v.Evidence.Event)
+	case v.Check == "exits":
+		return min(uint64(v.Evidence.Event)+1, r.Events) // the server says so, and ends
 	case v.Check == "progress" || r.Why == sim.TooMany:
 		if e := w.refusal(); e != nil {
 			return uint64(e.Event) + 1 // it says so, and ends
@@ -307,4 +209,14 @@ func (w *watch) showedAt() uint64 {
 		return r.Events
 	}
 	return last
+}
+
+// explainReappearance explains a write that came back after a recovery. The check then names the read first.
+func (w *watch) explainReappearance(v *Verdict) {
+	if key := w.verdict.Evidence.Key; key != nil && len(w.guilty) > 1 && w.guilty[0].Reads() {
+		read := w.guilty[0]
+		got, _ := observed(read, *key)
+		v.What = fmt.Sprintf("A write to key %d reappeared: %s sees it, although it was missing after a recovery.", *key, whoAsks(read))
+		v.Got = fmt.Sprintf("%s, read by %s at event %s", value(got), whoAsks(read), format.Count(read.Return))
+	}
 }

@@ -13,11 +13,7 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/rerun"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
-	"tornpage/internal/format"
-	"tornpage/sim"
-	"tornpage/sim/trace"
 )
 
 // ErrGreen says that there is nothing to tell.
@@ -33,41 +29,23 @@ type watch struct {
 	guilty  []*checkers.Op   // operations that it names, as the first run had them
 	anomaly *anomaly         // behind the verdict, if it is about keys and values
 	seen    uint64           // event at which the failure showed
-	seenOn  string           // the process that ran then
-	running string           // the process of the latest event that had one
 
-	proxyMachines map[string]bool
+	mayRerun bool
+	reruns   *rerun.Reruns // nil if the plan may not be run again to find the cause, or is too long for that
 
-	reruns *rerun.Reruns // nil if the plan may not be run again to find the cause
-
-	names     []string // of processes
-	machines  []string
-	machineOf map[string]string
-	disks     map[string][]string // of machines
-	acts      *acts
 	lives     []narrative.Transition
-	zeroed    []zeroedPages
+	world     narrative.Transcript // of the second run, whose events go to keep
+	nearby    []narrative.Event    // those around the failure
+	traffic   []narrative.Event    // those of the operations that the verdict names
+	logs      []Line               // around the failure
 	positions []checkers.Observation
-	risks     map[int64]string // what was not stored when a position was reached
-	world     *sim.World       // while it runs
 	records   []logged
 	pages     pageWatch
-	traffic   traffic
-	log       rawLog
-}
-
-// zeroedPages are the damaged pages that one boot of a process replaced with zeros.
-type zeroedPages struct {
-	event   uint64 // of the first one
-	at      time.Duration
-	process string
-	boot    uint64
-	repeats int
 }
 
 // observe runs a plan twice: to know what to look at, and to look.
 func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error) {
-	w = &watch{sc: sc, plan: p, acts: &acts{}, risks: map[int64]string{}, proxyMachines: map[string]bool{}}
+	w = &watch{sc: sc, plan: p}
 	if err := w.runFirst(events); err != nil {
 		return nil, err
 	}
@@ -88,22 +66,58 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 	}
 
 	w.seen = w.showedAt()
-	w.pages.seen, w.log.seen = w.seen, w.seen
-	w.traffic.look(w.guilty)
+	w.pages.seen, w.world.Emit = w.seen, w.keep
 	w.run, err = sc.Trace(p, run.Options{
-		MaxEvents: events, Trace: w.hear, Log: w.log.say, Pages: &w.pages.history,
+		MaxEvents: events, Transcript: &w.world, Log: w.keepLog, Pages: &w.pages.history,
 		Witness: &run.Witness{
-			Position: w.position,
+			Position: func(o checkers.Observation) { w.positions = append(w.positions, o) },
 			Logged:   w.took,
 			Wrong:    w.pages.wrong,
-			Step:     func(step int) { w.acts.step = step + 1 },
-			Faults: func(world faults.World) faults.World {
-				w.acts = newActs(world)
-				return w.acts
-			},
 		},
 	})
 	return w, err
+}
+
+// isNearby reports whether the event log of a report has an event.
+func (w *watch) isNearby(event uint64) bool {
+	const before, after = 2400, 600
+	return event+before >= w.seen && event <= w.seen+after
+}
+
+// keep selects from the second run's events.
+func (w *watch) keep(e narrative.Event) {
+	if w.isNearby(e.N) && !e.IsScheduling() {
+		w.nearby = append(w.nearby, e)
+	}
+	if w.isTraffic(e) {
+		w.traffic = append(w.traffic, e)
+	}
+}
+
+func (w *watch) keepLog(at time.Duration, process, line string) {
+	if event := w.world.Latest(); w.isNearby(event) {
+		w.logs = append(w.logs, Line{event, fmt.Sprintf("%v %s logs: %s", at, process, line)})
+	}
+}
+
+// eventLog returns the events around the failure, among the lines that processes logged.
+func (w *watch) eventLog() (lines []Line) {
+	for _, e := range w.nearby {
+		lines = append(lines, Line{e.N, fmt.Sprintf("%v %s", e.At, e.Text)})
+	}
+	lines = append(lines, w.logs...)
+	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.Event, b.Event) })
+	return lines
+}
+
+// seenOn returns the process that ran when the failure showed.
+func (w *watch) seenOn() string {
+	for _, e := range slices.Backward(w.nearby) {
+		if e.N <= w.seen && e.Process != "" {
+			return e.Process
+		}
+	}
+	return "A server"
 }
 
 // runFirst makes the first run, which gives the verdict and the Overview.
@@ -113,133 +127,6 @@ func (w *watch) runFirst(maxEvents uint64) (err error) {
 		w.verdict, w.lives = w.first.Worst(), w.first.Record().Transitions(run.IsServer)
 	}
 	return err
-}
-
-// Limits of the reruns that show which faults a failure needs.
-const (
-	rerunFaults = 8
-	rerunEvents = 2_000_000
-)
-
-// causes returns runs of the plan without each of its faults. It makes them if the
-// caller has none, or too few for an answer, and the plan is small; otherwise no fault is called decisive.
-func (w *watch) causes(more More) ([]run.Counterfactual, error) {
-	count := w.size().Faults
-	known := slices.ContainsFunc(more.Without, func(c run.Counterfactual) bool { return c.Step > 0 || count == 0 })
-	isOpen := slices.ContainsFunc(more.Without, func(c run.Counterfactual) bool { return c.Step > 0 && c.Breach == run.Unconfirmed })
-	if known && !isOpen || count > rerunFaults || w.reruns == nil || w.first.Events > rerunEvents {
-		return more.Without, nil
-	}
-	return shrink.NeededFaults(w.sc, w.plan, shrink.Options{Reruns: w.reruns})
-}
-
-// withSettings adds the missing reruns in which an unsafe setting is corrected. They come first, because they name the remedy.
-func (w *watch) withSettings(known []run.Counterfactual) ([]run.Counterfactual, error) {
-	if w.reruns == nil || w.first.Events > rerunEvents {
-		return known, nil
-	}
-
-	added, err := shrink.NeededSettings(w.sc, w.plan, known, shrink.Options{Reruns: w.reruns})
-	isReplaced := func(c run.Counterfactual) bool {
-		return slices.ContainsFunc(added, func(a run.Counterfactual) bool { return a.Unsafe == c.Unsafe })
-	}
-	return slices.Concat(added, slices.DeleteFunc(slices.Clone(known), isReplaced)), err
-}
-
-// hear is called for each event of the second run.
-func (w *watch) hear(world *sim.World, e *trace.Event) {
-	if w.names == nil {
-		w.look(world)
-	}
-	w.world = world
-	who := ""
-	if e.Who > 0 {
-		who = w.names[e.Who-1]
-		w.running = who
-	}
-	if e.N == w.seen {
-		w.seenOn = w.running
-	}
-	w.traffic.hear(world, &w.log, who, e)
-	w.log.hear(world, who, e)
-	switch e.Kind {
-	case trace.PowerOff:
-		w.pages.before(world, w.machines[e.A], e)
-	case trace.Crash:
-		w.pages.after(world, w.machines, e)
-	case trace.Mark:
-		if e.Data == givenUp {
-			w.givesUp(who, world.Boots(who), e)
-		}
-	}
-}
-
-// givenUp is the mark of a damaged page that zeros stand for.
-var givenUp = sim.MarkKey("page.zeroed")
-
-// givesUp notes such a reading: one for each boot, with how many there were.
-func (w *watch) givesUp(who string, boot uint64, e *trace.Event) {
-	if i := slices.IndexFunc(w.zeroed, func(z zeroedPages) bool { return z.process == who && z.boot == boot }); i >= 0 {
-		w.zeroed[i].repeats++
-		return
-	}
-	w.zeroed = append(w.zeroed, zeroedPages{event: e.N, at: time.Duration(e.At), process: who, boot: boot})
-}
-
-// look learns what there is.
-func (w *watch) look(world *sim.World) {
-	w.names, w.machines = world.Processes(), world.Machines()
-	w.machineOf, w.disks = map[string]string{}, map[string][]string{}
-	for _, p := range w.names {
-		w.machineOf[p] = world.MachineOf(p)
-		if w.isProxy(p) {
-			w.proxyMachines[w.machineOf[p]] = true
-		}
-	}
-	for _, m := range w.machines {
-		w.disks[m] = world.Disks(m)
-	}
-	w.log.look(world)
-}
-
-// position notes one, and whether the writer is right to think so: a sync may
-// have lied, or there was none.
-func (w *watch) position(o checkers.Observation) {
-	w.positions = append(w.positions, o)
-	if o.Name != "durable" || !w.traffic.matters(uint64(o.Event), o.Host, o.Host) {
-		return
-	}
-	for _, m := range w.machines {
-		if w.proxyMachines[m] { // they store no WAL
-			continue
-		}
-		for _, name := range w.disks[m] {
-			if n := unstored(w.world, m, name); n > 0 {
-				w.risks[o.Event] = fmt.Sprintf("In fact %s of %s/%s %s not on disk.", format.Plural(n, "sector"), m, name, verb(n, "was", "were"))
-			}
-		}
-	}
-}
-
-// unstored counts the sectors of a disk, those of relations aside, that a loss of
-// power can take back.
-func unstored(world *sim.World, machine, disk string) (n int) {
-	d, err := world.Disk(machine, disk)
-	if err != nil {
-		return 0
-	}
-	for _, name := range d.List() {
-		f, err := d.Open(name, false)
-		if err != nil {
-			continue
-		}
-		if !isRelation(name) {
-			dirty, lost := f.AtRisk()
-			n += dirty + lost
-		}
-		f.Close()
-	}
-	return n
 }
 
 // suspect is the page that the verdict is about, and the LSN of the version that
@@ -275,31 +162,38 @@ func (w *watch) outline(replay string) *Story {
 }
 
 // tell makes the story of what was seen.
-func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
+func (w *watch) tell(more More) *Story {
 	s := w.outline(cmp.Or(more.Replay, "tornpage replay failing.plan"))
 	s.First, s.Last, s.Neighbour, s.Chance = more.First, cmp.Or(more.Last, s.Last), more.Neighbour, more.Chance
-	s.Fork = w.longFork()
+	s.Fork, s.Beyond, s.Unpromised = w.longFork(), w.first.Beyond, w.unpromised()
+	w.explain(&s.Verdict)
+
+	cause := w.findCause(more.Without)
+	if s.Cause = cause.describe(w.first.Record()); cause.settings == nil {
+		s.Unsafe = w.first.UnsafeSettings()
+	}
 	for _, c := range more.Without {
-		gave := c.Breach.String()
-		if w.helps(c) {
+		gave, passes := c.Breach.String(), c.Breach.Result == checkers.Holds
+		if passes {
 			gave = "all checks pass"
+		} else if c.Postpones {
+			gave = "fails only later, after the final power cut"
 		} else if c.Breach == run.Unconfirmed {
 			gave = "unproven: this seed passes, but too few other seeds fail to show a cause"
 		}
-		s.Without = append(s.Without, Without{c.Change, w.helps(c), gave, faults.Print(c.Plan), c.Decisive()})
+		inCause := c.Postpones || passes && (c.Decisive() || c.Unsafe.Key != "" || c.PreventsTears && cause.isTear)
+		s.Without = append(s.Without, Without{c.Change, passes, gave, faults.Print(c.Plan), c.Decisive(), inCause})
 	}
-	w.explain(&s.Verdict)
-	told := w.events(causes, more.DelayEvents)
+
+	told := w.events(cause, more.DelayEvents)
 	for _, t := range told {
 		s.Told = append(s.Told, t.Event)
 	}
-	s.Cause, s.Beyond = w.cause(told, causes, append(w.neededSettings(more.Without), w.stallingSettings()...)), w.first.Beyond
-	s.During, s.Unpromised = w.unprovenFaults(causes), w.unpromised()
 	w.draw(s, told)
 	w.changes(s)
 	w.picture(s)
 	s.Pages = w.pages.tell(w.verdict.Evidence.Page)
 	s.Records = w.lostRecords()
-	s.Lines = w.log.kept()
-	return s, nil
+	s.Lines = w.eventLog()
+	return s
 }

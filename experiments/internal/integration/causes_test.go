@@ -178,7 +178,7 @@ func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
 		}
 		require.NoError(t, err)
 
-		isExact := report.Cause == "the final power cut; a page was torn, and full-page writes were off (fpw=off)"
+		isExact := report.Cause == "a torn page; the setting fpw=off"
 		if !isExact {
 			t.Logf("%s%s", faults.Print(plan), strings.Join(report.Text(story.Brief), "\n"))
 		}
@@ -213,7 +213,7 @@ func TestReportNamesTheCrashThatStatementsBlame(t *testing.T) {
 
 	report, err := story.Tell(sc.Harness(), m.Plan, story.More{Reruns: found})
 	require.NoError(t, err)
-	require.Contains(t, report.Cause, "a power failure of db-m")
+	require.Contains(t, report.Cause, `"power-off db-m"`)
 	require.NotContains(t, report.Cause, "final power cut")
 }
 
@@ -225,12 +225,13 @@ func TestHighlightsOfManyOutages(t *testing.T) {
 	}
 	_, m, _, _ := measureWithCauses(t, text)
 
+	skipsNone := func(narrative.Statement) bool { return false }
 	for room := 1; room < 12; room++ {
-		require.LessOrEqual(t, len(m.Findings().Highlights(room, false)), room)
+		require.LessOrEqual(t, len(m.Findings().Highlights(room, skipsNone)), room)
 	}
-	lines := m.Findings().Highlights(2, false)
-	require.Contains(t, lines[0], `Commits stalled for 132ms: no write was acknowledged from 898ms to 1.03s, because of "kill db" at 900ms`)
-	require.Equal(t, "Add -v for the read stalls and commit stalls that do not fit here", lines[1])
+	lines := m.Findings().Highlights(2, skipsNone)
+	require.Contains(t, lines[0], `Commits stalled for 124ms: no write was acknowledged from 905ms to 1.03s, because of "kill db" at 900ms`)
+	require.Equal(t, "Add -v for the read outages and commit stalls that do not fit here", lines[1])
 }
 
 func TestChartShowsTheStory(t *testing.T) {

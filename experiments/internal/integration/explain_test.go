@@ -57,7 +57,7 @@ func TestExplain(t *testing.T) {
 	text := strings.Join(lines, "\n")
 	worst := m.Worst()
 	require.Contains(t, lines[0], fmt.Sprintf("local/register seed %d: %s broken: ", m.Plan.Seed, worst.Check))
-	require.Contains(t, text, "fault: disk db-m/wal lost-sync")
+	require.Contains(t, text, "Disk db-m/wal starts acknowledging every fsync without persisting anything.")
 	require.Contains(t, text, "db-m loses power")
 	require.Contains(t, text, "replay: tornpage replay out/x.plan")
 	require.Contains(t, text, fmt.Sprintf("hash %016x", m.Hash))

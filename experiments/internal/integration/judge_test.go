@@ -54,5 +54,5 @@ after 1 recovery.begun on db +50us for 1ms  power-off db-m
 
 	text := strings.Join(m.Explain("x"), "\n")
 	require.Contains(t, text, "db-m loses power, as at the end of every run.")
-	require.Contains(t, text, "db-m loses power. ")
+	require.Contains(t, text, "db-m loses power.\n")
 }

@@ -230,7 +230,7 @@ type exportedGap struct {
 	resumed  bool
 }
 
-// checkStall requires that the stated stall equals the longest gap in which clients waited.
+// checkStall requires that each gap in which clients waited has a stall, and that the longest stall lies in a gap and covers the longest wait.
 func (r *exportedRun) checkStall(t *testing.T, all narrative.Statements) {
 	var gaps []exportedGap
 	var from time.Duration
@@ -244,7 +244,8 @@ func (r *exportedRun) checkStall(t *testing.T, all narrative.Statements) {
 	s, stated := all.Find(narrative.Stall)
 	nearFault := r.shortestStall()
 	slowdown, isSlow := all.Find(narrative.Slowdown)
-	var longest exportedGap
+	var longest time.Duration
+	var around exportedGap // the stated stall
 	var count int64
 	for _, gap := range gaps {
 		least := nearFault
@@ -255,24 +256,22 @@ func (r *exportedRun) checkStall(t *testing.T, all narrative.Statements) {
 		// Within a slowdown the limit is higher, and the statement places only the longest one.
 		mayBeSlow := isSlow && (slowdown.Numbers["slowdowns"] > 1 || slowdown.From < gap.to && gap.from < slowdown.To)
 
-		// The limit is lower while the writer is absent, which only the statement says.
-		leastStated := least
-		if s.Numbers["servers_down"] > 0 || strings.Contains(s.Text, `"pause `) {
-			leastStated = min(least, 100*time.Millisecond)
+		if waited := r.longestWait(gap); waited >= least && !mayBeSlow {
+			count, longest = count+1, max(longest, waited)
 		}
-		if r.showsWait(gap, least) && !mayBeSlow || stated && gap.from == s.From && gap.to-gap.from >= leastStated {
-			count++
-			if gap.to-gap.from > longest.to-longest.from {
-				longest = gap
-			}
+		if stated && gap.from <= s.From && s.To <= gap.to {
+			around = gap
+			require.GreaterOrEqual(t, gap.to-gap.from, min(least, 100*time.Millisecond), s.Text) // the limit while the writer is absent
 		}
 	}
 
-	require.Equal(t, count > 0, stated, "stall %v: %s", longest, s.Text)
+	require.True(t, stated || count == 0, "clients waited for %v", longest)
 	if stated {
-		resumed := !strings.Contains(s.Text, "and did not resume")
-		require.Equal(t, longest, exportedGap{s.From, s.To, resumed}, s.Text)
-		require.Equal(t, longest.to-longest.from, s.Numbers.Duration("longest"), s.Text)
+		require.NotZero(t, around, "a write was acknowledged in the stall: %s", s.Text)
+		require.Equal(t, !around.resumed, strings.Contains(s.Text, "and did not resume"), s.Text)
+		answered := nearFault / 10 // one median latency: the export does not show the answers within a transaction that aborts
+		require.GreaterOrEqual(t, s.Numbers.Duration("longest"), longest-answered, s.Text)
+		require.LessOrEqual(t, s.Numbers.Duration("longest"), s.Numbers.Duration("total"), s.Text)
 
 		// Stalls with different causes have statements of their own.
 		var told int64
@@ -307,16 +306,12 @@ func (r *exportedRun) isNearFault(from, to time.Duration) bool {
 	})
 }
 
-// showsWait reports whether writes were in flight for some time in a gap, with pauses of at most 50 ms.
-func (r *exportedRun) showsWait(gap exportedGap, least time.Duration) bool {
-	if gap.to-gap.from < least {
-		return false
-	}
-
+// longestWait returns for how long writes were in flight in a gap, with pauses of at most 50 ms.
+func (r *exportedRun) longestWait(gap exportedGap) (longest time.Duration) {
 	var waited, until time.Duration
 	for _, op := range r.ops { // in order of their calls
 		from, to := max(op.start, gap.from, until), min(op.end, gap.to)
-		if !op.isWrite || from >= to || r.clientMayHaveStopped(op) || r.isSlowAbort(op) {
+		if !op.isWrite || op.worker == 0 || from >= to || r.clientMayHaveStopped(op) || r.isSlowAbort(op) {
 			continue
 		}
 
@@ -324,12 +319,9 @@ func (r *exportedRun) showsWait(gap exportedGap, least time.Duration) bool {
 			waited = 0
 		}
 		waited += to - from
-		until = to
-		if waited >= least {
-			return true
-		}
+		until, longest = to, max(longest, waited)
 	}
-	return false
+	return longest
 }
 
 // isSlowAbort reports whether a client on a slow link has aborted. Its statements may each have had a prompt answer, which the export does not show.

@@ -124,7 +124,7 @@ func TestLateHeartbeatsAreAStall(t *testing.T) {
 	require.NoError(t, err)
 
 	m := measureWithOptions(t, string(text), run.Options{})
-	require.Contains(t, m.Stall.Mistuned, "keeps failing over", "%v", checkers.Worst(m.Verdicts))
+	require.Contains(t, m.Stall.Unhealthy, "keeps exiting", "%v", checkers.Worst(m.Verdicts))
 }
 
 func TestRepeatedFailoverWarns(t *testing.T) {
@@ -136,7 +136,7 @@ seed 1`
 	require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
 
 	progress := slices.IndexFunc(m.Verdicts, func(v checkers.Verdict) bool { return v.Check == "progress" })
-	require.Contains(t, m.Verdicts[progress].What, "keeps failing over")
+	require.Regexp(t, `instances restarted \d+ times after the faults had ended`, m.Verdicts[progress].What)
 }
 
 // Clients that the run stopped early were not idle for a whole time limit.

@@ -80,7 +80,7 @@ func TestZoneOutageEndsAtHorizon(t *testing.T) {
 	sc, plan := parsePlan(t, "scenario quorum/register\nseed 1\nat 200ms zone a down\n")
 	measured, err := sc.Trace(plan, run.Options{})
 	require.NoError(t, err)
-	require.Contains(t, fmt.Sprint(measured.Statements()), `after "zone a down"`)
+	require.Contains(t, fmt.Sprint(measured.Statements()), "zone a down")
 }
 
 // A run says why the monitor waits, and from which copies it rebuilds once it can.

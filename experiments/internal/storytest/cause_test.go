@@ -56,9 +56,9 @@ func TestLaggingNodeBehindAnEndlessCut(t *testing.T) {
 func TestTimelineOfAStall(t *testing.T) {
 	s := tell(t, lakeStall)
 	text := timeline(s)
-	assert.Contains(t, text, "sk1-m, sk2-m and db-m lose power.")
-	assert.Contains(t, text, "Disks sk1-m/data and sk2-m/data are lost")
-	assert.Contains(t, text, "between db and sk3")
+	assert.Regexp(t, `sk1-m(,| and) sk2-m.* lose power`, text)
+	assert.Contains(t, text, "Disk sk1-m/data is lost and replaced by an empty one. Likewise sk2-m/data.")
+	assert.Contains(t, text, "the link db <-> sk3")
 	assert.NotContains(t, text, "end of every run", "the final power cut follows the stall")
 	assert.Contains(t, s.Beyond, "not on 2 (sk1-m/data, sk2-m/data)")
 	assert.Contains(t, s.Idle, "branch1")
@@ -75,21 +75,21 @@ func TestFinalPowerCutIsOneStep(t *testing.T) {
 	text := timeline(s)
 	assert.Equal(t, 1, strings.Count(text, "lose power"), text)
 	assert.NotContains(t, text, "/pages", "only disks that lost data are named")
-	assert.Contains(t, text, "Each of the disks s1-m/hotlog, s2-m/hotlog, s3-m/hotlog, s4-m/hotlog, s5-m/hotlog and s6-m/hotlog starts")
-	assert.Regexp(t, `^ignored fsyncs on s1-m/hotlog, .* and s6-m/hotlog, then the final power cut$`, s.Cause, "no single disk is decisive")
+	assert.Contains(t, text, "Likewise s2-m/hotlog, s3-m/hotlog, s4-m/hotlog, s5-m/hotlog and s6-m/hotlog.")
+	assert.Empty(t, s.Cause, "the reruns do not decide which disks it takes")
 	assert.Contains(t, s.Beyond, "quorum does not tolerate lost-sync")
 }
 
-func TestRepeatedFailoverIsNoFailedRecovery(t *testing.T) {
+func TestRepeatedFailoverQuotesItsError(t *testing.T) {
 	s := tell(t, "tornpage plan 1\nscenario mirrored/register\nconfig mirrored.failover=on cluster.lease=1ms restart.stop-loop=on\nseed 1\nat 0s for 1ms clock db-m skew=1ms")
-	assert.Contains(t, s.Verdict.What, "keeps failing over")
+	assert.Contains(t, s.Verdict.What, "the monitor has given this instance another role")
 }
 
-func TestShortBeatIsNamed(t *testing.T) {
+func TestStallWithAShortBeatNamesTheSetting(t *testing.T) {
 	testtier.FullOnly(t)
 	const plan = "tornpage plan 1\nscenario mirrored/register clients=2\nconfig mirrored.failover=on net.cross=8ms\nseed 1\n"
 	const harmlessFault = "at 0s link db -> c2 delay=1ms"
-	assert.Contains(t, tell(t, plan+harmlessFault).Verdict.What, "clients wait only cluster.beat=10ms")
+	assert.Contains(t, tell(t, plan+harmlessFault).Cause, "net.cross=8ms")
 }
 
 func TestLostObjectStoreIsExcessive(t *testing.T) {
@@ -103,7 +103,7 @@ func TestToleratedFaultsAreNotCalledExcessive(t *testing.T) {
 	assert.Empty(t, s.Beyond)
 	assert.NotContains(t, s.Idle, "db-m/data", "a disk that lost data is not idle")
 	assert.Regexp(t, `^db fails to start: checksum mismatch in page \d+ of table \d+\.$`, s.Verdict.What)
-	assert.Contains(t, s.Cause, "a page was torn, and full-page writes were off")
+	assert.Contains(t, s.Cause, "a torn page; the setting fpw=off")
 }
 
 // Without its one fault this plan fails too, because the final power cut then tears the page.
@@ -114,7 +114,7 @@ config rows.per-page=1 checkpoint.records=10 fpw=off sched=order
 seed 2
 after 33 io.write for 40us power-off db-m
 `)
-	assert.Contains(t, s.Cause, "a power failure of db-m; a page was torn")
+	assert.Contains(t, s.Cause, `"power-off db-m"; a torn page`)
 	assert.False(t, slices.ContainsFunc(s.Told, func(e story.Event) bool { return e.Decisive }))
 }
 
@@ -133,7 +133,7 @@ at 200ms for 1ms power-off db-m
 func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, "tornpage plan 1\nscenario lake/register clients=1 ops=1\nconfig net.cross=10ms lake.timeout=10ms\nseed 1\nat 1ms for 1ms pause db\n") // without a step it is refused
-	assert.Contains(t, s.Verdict.What, "net.cross")
+	assert.Contains(t, s.Cause, "net.cross")
 }
 
 func TestRefusedWritesAreNotBlamedOnTheFinalPowerCut(t *testing.T) {
@@ -174,7 +174,7 @@ at 100ms for 400ms  cut db <-> db2
 at 180ms            cancel db
 at 200ms for 300ms  kill db
 `)
-	assert.Contains(t, s.Cause, "a cancelled wait for the standby on db")
+	assert.Contains(t, s.Cause, `"cancel db"`)
 }
 
 // With full-page writes, this seed and the next ones pass by chance.

@@ -112,7 +112,7 @@ func TestCounterfactuals(t *testing.T) {
 	text := page(t, s)
 	for _, want := range []string{
 		"<code id=\"replay\">tornpage replay lost.plan</code>", "Shrunk from 300 operations and 31 faults to",
-		"<b>without step 1 (disk db-m/wal lost-sync=100%)</b>: passes", "</b>: still durable broken", "<code>seed 3</code>",
+		"<b>without step 1 (disk db-m/wal lost-sync=100%)</b>: passes", "fails only later, after the final power cut", "<code>seed 3</code>",
 	} {
 		require.True(t, strings.Contains(text, want), "the page lacks %q", want)
 	}

@@ -33,11 +33,8 @@ func Markdown(w io.Writer, b *bundle.Bundle, file string) error {
 		if told.Cause != "" {
 			fmt.Fprintf(&s, "Cause: %s.\n\n", plain(told.Cause))
 		}
-		if told.During != "" {
-			fmt.Fprintf(&s, "During: %s.\n\n", plain(told.During))
-		}
-		if told.Beyond != "" {
-			fmt.Fprintf(&s, "The plan exceeds what the design tolerates: %s.\n\n", plain(told.Beyond))
+		for _, note := range told.Notes() {
+			fmt.Fprintf(&s, "%s\n\n", plain(note))
 		}
 	}
 	if !v.Green() {

@@ -111,8 +111,8 @@ func checkHeadline(t *rapid.T, s *story.Story, h *checkers.History) {
 	if strings.Contains(v.What, "was acknowledged") {
 		require.Contains(t, timeline, "acknowledgement")
 	}
-	if v.Want == "recovery succeeds" {
-		require.Contains(t, timeline, strings.ToLower("exits: "+v.Got))
+	if strings.Contains(v.What, "fails to start") {
+		require.Contains(t, timeline, "exits: ")
 		last := h.Exits[len(h.Exits)-1]
 		servesLater := func(o checkers.Op) bool {
 			return o.Worker > 0 && o.Outcome == checkers.Committed && o.Call > last.Event

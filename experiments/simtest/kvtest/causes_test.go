@@ -166,7 +166,7 @@ func TestReportCountsOnlyFailedStarts(t *testing.T) {
 
 	require.Contains(t, text, "store exits: short write.\n")
 	require.Regexp(t, `> .* store exits: unexpected EOF. The next \d+ starts fail`, text)
-	require.Contains(t, text, "after the final crash, store exited on")
+	require.Equal(t, 1, strings.Count(text, "starts fail"), "each fact appears once")
 }
 
 // mirrored keeps each value with a version on the first so many of two disks. Every
@@ -223,7 +223,7 @@ func TestDiskLosses(t *testing.T) {
 
 	w = watch(t, "TestStore", run(mirrored(1)), "seeds=1", "shrink=50") // the fixed plans find it
 	require.Len(t, w.errors, 1)
-	require.Regexp(t, `cause: +the loss of server/a`, w.errors[0])
+	require.Regexp(t, `cause: +"disk server/a lose"`, w.errors[0])
 
 	undeclared := mirrored(1)
 	undeclared.DiskLosses = 0

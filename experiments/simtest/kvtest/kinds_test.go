@@ -166,5 +166,5 @@ at 1s quiet
 `), 0o600))
 	w = watch(t, "TestStore", run(s), "plan=lie.plan")
 	require.Len(t, w.errors, 1)
-	require.Contains(t, w.errors[0], "ignored fsyncs on server/disk")
+	require.Contains(t, w.errors[0], `"disk server/disk lost-sync`)
 }

@@ -131,7 +131,7 @@ func TestSmallPlans(t *testing.T) {
 	t.Chdir(t.TempDir())
 	w := watch(t, "TestStore", run(scenario(func(m host.Machine) { files(deaf{m}) })), "seed=15")
 	require.Len(t, w.errors, 1)
-	require.Regexp(t, `\n  cause: +a failed fsync on server/disk`, w.errors[0])
+	require.Regexp(t, `\n  cause: +"disk server/disk fail-sync`, w.errors[0])
 	require.LessOrEqual(t, strings.Count(w.errors[0], "\n"), maxLines-1)
 	text, err := os.ReadFile("testdata/tornpage/TestStore/15.plan")
 	require.NoError(t, err)

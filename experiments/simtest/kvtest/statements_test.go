@@ -25,7 +25,7 @@ func TestStatementsOfUserServers(t *testing.T) {
 	}
 
 	puts := tell(scenario(files))
-	require.Regexp(t, `^Commits stalled for 3\d\dms: no write .* during "kill store"\n  store was down for 300ms of that time\n  no acknowledged commit was lost\n`, puts)
+	require.Regexp(t, `^Commits stalled for 3\d\dms: no write .*\n  store was down for 300ms of that time\n  no acknowledged commit was lost\n`, puts)
 
 	ownOperations := tell(bank(math.MaxUint64))
 	require.Regexp(t, `^Clients stalled for 3\d\dms: no operation .*\n  store was down for (299|300)ms of that time\n`, ownOperations)

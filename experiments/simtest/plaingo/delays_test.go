@@ -31,7 +31,7 @@ func TestRaceIsShrunkAndExplained(t *testing.T) {
 	setFlag(t, "tornpage.shrink", "150")
 	setFlag(t, "tornpage.nearby", "0")
 	removeSavedPlans(t)
-	requireOutput(t, racyCounter(), `(?s)cause: +a delayed goroutine in store.*to \d operations and 1 fault.*`+
+	requireOutput(t, racyCounter(), `(?s)cause: +"delay store .*to \d operations and 1 fault.*`+
 		`delay: a goroutine of store waits for \S+ before main.go:(14:18|15), from event \d+; the plan passes without that\n`+
 		` +in main.main.func1 at main.go:1[45]\n +meanwhile: main.main.func1 at main.go:14-16\n`)
 }

@@ -269,7 +269,7 @@ func TestUnsyncedDataCanAllBeLost(t *testing.T) {
 func TestCauseNamesTheFaultOfOneCall(t *testing.T) {
 	fullTierFlags(t, "tornpage.strategy", "sweep", "tornpage.seeds", "40", "tornpage.shrink", "10")
 	removeSavedPlans(t)
-	requireOutput(t, bodyErrorStore(), `cause: +a failed or delayed call \(cut\) in store`)
+	requireOutput(t, bodyErrorStore(), `cause: +"call store cut`)
 }
 
 // fullTierFlags sets pairs of a flag and a value for one test of the full tier.

@@ -3,12 +3,14 @@ package runs
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/internal/format"
 )
 
@@ -27,19 +29,22 @@ func printChart(a *app.App, chart *narrative.Chart) int {
 
 // printBrief prints the chart, what a reader must know in time order, and which run it was.
 // printed is the number of lines above it, which count toward one screen.
-func printBrief(a *app.App, m *run.Traced, chart *narrative.Chart, printed int, isGenerated bool) {
-	const passedLines, failedLines, nextLines, leastStatementLines = 24, 40, 1, 4
+func printBrief(a *app.App, m *run.Traced, chart *narrative.Chart, told *story.Story, printed int, isGenerated bool) {
+	const screenLines, nextLines, leastStatementLines = 24, 1, 3
 	text := fmt.Sprintf("%s, hash %016x", describeScenario(m), m.Hash)
 	if implied := describeImplied(m); implied != "" {
 		text += "; the plan implies " + implied
 	}
 	rows := append([][2]string{{"scenario", text}}, qualifyingRows(m)...)
 
-	room := failedLines
-	if m.Green() {
-		room = passedLines
+	if told != nil { // its headline names the run, and its plan is saved
+		rows = nil
+		for _, d := range demandsOf(m) {
+			rows = append(rows, [2]string{"demanded", d.String()})
+		}
 	}
-	room -= printed + nextLines
+
+	room := screenLines - printed - nextLines
 	for _, row := range rows {
 		room -= 1 + strings.Count(row[1], "\n")
 	}
@@ -50,14 +55,27 @@ func printBrief(a *app.App, m *run.Traced, chart *narrative.Chart, printed int, 
 	}
 	room -= printChart(a, chart)
 
-	highlights := m.Findings().Highlights(room-1, isGenerated) // a blank line follows
+	// Nobody expects each step of a generated plan to meet the clients.
+	highlights := m.Findings().Highlights(max(room-1, leastStatementLines), func(s narrative.Statement) bool {
+		return isGenerated && s.Kind == narrative.UntestedSteps || told != nil && !addsTo(told, s)
+	})
 	for _, line := range highlights {
 		printStatementLine(a, line)
 	}
-	if len(highlights) > 0 && len(highlights) < room {
+	if len(highlights) > 0 && len(highlights) < room && rows != nil {
 		fmt.Fprintln(a.Out)
 	}
-	printRows(a, rows)
+	if rows != nil {
+		printRows(a, rows)
+	}
+}
+
+// addsTo reports whether a statement says something about a failure that its timeline and the chart do not.
+func addsTo(told *story.Story, s narrative.Statement) bool {
+	if s.Kind == narrative.TornPages || s.Kind == narrative.ServerEvents {
+		return !slices.ContainsFunc(told.Told, func(e story.Event) bool { return e.At == s.From })
+	}
+	return s.Kind == narrative.LostCommits || s.Kind == narrative.Failover || s.Kind == narrative.Anomalies
 }
 
 // scenarioName returns DESIGN/WORKLOAD for a scenario that plans and file names call by an older name.

@@ -12,7 +12,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
 	"tornpage/experiments/dbrun"
-	"tornpage/experiments/replay/moment"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )
@@ -24,7 +24,7 @@ type LoadFlags struct {
 	html  string // a file
 	again string // the command line of this run, for the page
 
-	faults moment.FaultLog
+	faults []narrative.Step // of the finished run
 }
 
 func (l *LoadFlags) add(c *cobra.Command) {
@@ -148,12 +148,12 @@ func sessions(x float64) string {
 const loadBar = 24
 
 // faultsIn returns the faults that began during an interval.
-func (l *LoadFlags) faultsIn(s *dbrun.LoadSample) []moment.FaultSpan {
-	return slices.DeleteFunc(l.faults.Spans(s.To), func(f moment.FaultSpan) bool { return f.From < s.From || f.From >= s.To })
+func (l *LoadFlags) faultsIn(s *dbrun.LoadSample) []narrative.Step {
+	return slices.DeleteFunc(slices.Clone(l.faults), func(f narrative.Step) bool { return f.From < s.From || f.From >= s.To })
 }
 
 // describeFaults names a single fault in full, and several by their kinds.
-func describeFaults(spans []moment.FaultSpan) string {
+func describeFaults(spans []narrative.Step) string {
 	if len(spans) == 1 {
 		return spans[0].Action.String()
 	}

@@ -11,8 +11,8 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/replay/moment"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
 	"tornpage/internal/format"
@@ -31,7 +31,7 @@ func writeLoadPage(m *run.Traced, f *LoadFlags) error {
 		return nil
 	}
 	page := LoadPage(bench.StatsOf(m.Stats).Load, f)
-	markFaults(page.Parts[0].Report, f.faults.Spans(m.Virtual))
+	markFaults(page.Parts[0].Report, f.faults)
 	page.Title = fmt.Sprintf("Database load of %s, seed %d", m.Plan.Scenario, m.Plan.Seed)
 	if err := outfile.Write(f.html, func(w io.Writer) error { return report.Write(w, page) }); err != nil {
 		return app.Unknown(err, "choose another file with --html")
@@ -40,7 +40,7 @@ func writeLoadPage(m *run.Traced, f *LoadFlags) error {
 }
 
 // markFaults marks the faults on the load chart and lists them in a table.
-func markFaults(r *compare.Report, spans []moment.FaultSpan) {
+func markFaults(r *compare.Report, spans []narrative.Step) {
 	t := compare.Table{Title: "Faults", Header: []string{"start", "duration", "fault"}, Right: []int{0, 1}}
 	for _, f := range spans {
 		duration := "instant"
@@ -56,7 +56,7 @@ func markFaults(r *compare.Report, spans []moment.FaultSpan) {
 }
 
 // faultEvents returns one chart event for each group of overlapping faults.
-func faultEvents(spans []moment.FaultSpan) (events []compare.Event) {
+func faultEvents(spans []narrative.Step) (events []compare.Event) {
 	for len(spans) > 0 {
 		from, to, n := spans[0].From, spans[0].To, 1
 		for ; n < len(spans) && spans[n].From <= to; n++ {

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/rerun"
 	"tornpage/experiments/harness/run"
@@ -44,7 +45,7 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 	}
 	opt.Context = ctx
 
-	instruments := w.instruments()
+	instruments := bench.Instruments{Load: w.load.interval()}
 	if isMeasured(p) {
 		if instruments.Datasets, err = a.Datasets(); err != nil {
 			return s, err
@@ -65,6 +66,7 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 	case err != nil:
 		return s, cmp.Or[error](app.TempFileFailure(err), app.Usage(err, "try: tornpage list "+p.Scenario))
 	}
+	w.load.faults = s.m.Record().Faults()
 	return s, closeTrace()
 }
 

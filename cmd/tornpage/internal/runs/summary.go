@@ -72,7 +72,7 @@ func printRun(a *app.App, s simulation, file string, w *watchFlags) error {
 	isBrief := chart != nil && !w.verbose && !w.marks && !m.Interrupted
 	skipsSteps := isBrief && (w.generated || len(m.Plan.Steps) > mostWrittenSteps)
 	if isBrief {
-		printBrief(a, m, chart, printed, skipsSteps)
+		printBrief(a, m, chart, s.story, printed, skipsSteps)
 	} else {
 		if chart != nil {
 			printChart(a, chart)
@@ -126,6 +126,11 @@ func qualifyingRows(m *run.Traced) (rows [][2]string) {
 	}
 	for _, line := range run.Exceptions(m.Checks()) {
 		rows = append(rows, [2]string{"excused", app.FoldLines(line, exitWidth)})
+	}
+	if run.Exceptions(m.Checks()) != nil {
+		if unsafe := m.UnsafeSettings(); unsafe != nil {
+			rows = append(rows, [2]string{"unsafe", app.Wrap(unsafe)})
+		}
 	}
 	for _, d := range demandsOf(m) {
 		rows = append(rows, [2]string{"demanded", d.String()})

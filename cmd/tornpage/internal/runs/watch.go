@@ -7,8 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/dbrun/bench"
-	"tornpage/experiments/dbrun/oracle"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
@@ -36,14 +34,6 @@ func (w *watchFlags) add(c *cobra.Command) {
 }
 
 func (w *watchFlags) any() bool { return w.log || w.trace != "" || w.load.load || w.load.html != "" }
-
-// instruments returns what the flags for the database's load need.
-func (w *watchFlags) instruments() (i bench.Instruments) {
-	if i.Load = w.load.interval(); i.Load > 0 {
-		i.Witness = &oracle.Witness{Faults: w.load.faults.Watch}
-	}
-	return i
-}
 
 // options are the options of the run; finish, called after it, ends the trace.
 func (w *watchFlags) options(a *app.App) (opt run.Options, finish func() error, err error) {

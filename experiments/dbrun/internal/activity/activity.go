@@ -28,6 +28,7 @@ type Session struct {
 	Statement string
 	Plan      []string
 	Wait      host.WaitEvent
+	IsRead    bool     // it is a key-value request that changes nothing
 	Blocker   *Session // holds the lock that it waits for, or nil
 }
 
@@ -134,7 +135,8 @@ func (s *session) state() Session {
 	case s.plan == nil:
 		s.text, s.plan = s.query.Describe()
 	}
-	return Session{ID: s.id, Statement: s.text, Plan: s.plan, Wait: s.task.Event()}
+	isRead := s.query == request(db.OpGet) || s.query == request(db.OpMultiGet) || s.query == request(db.OpView)
+	return Session{ID: s.id, Statement: s.text, Plan: s.plan, Wait: s.task.Event(), IsRead: isRead}
 }
 
 // blocker returns the owner of the lock that the session waits for, or nil.

@@ -10,8 +10,8 @@ const HEADLINE_KINDS = ["headline", "lost-commits", "stall", "refused-writes", "
 // What a run says in place of an incident's decisive statement, if it has none of that kind.
 const ABSENCES = { headline: "No check failed.", "lost-commits": "No acknowledged commit was lost.", stall: "Commits did not stall.", "server-events": "No server exited or restarted." };
 
-/** @type {(line: Line) => string} its first line, without the scenario, the seed and the faults */
-const summarize = ({ text }) => text.replace(/^\S+ seed \d+: \S+ \S+: |^What the servers did:\s*/, "").split("\n")[0].replace(/, (partly )?(during|after) ".*"/, "");
+/** @type {(line: Line) => string} its first line, without the scenario and the seed */
+const summarize = ({ text }) => text.replace(/^\S+ seed \d+: \S+ \S+: |^What the servers did:\s*/, "").split("\n")[0];
 
 /** @type {(line: Line) => boolean} */
 const isBadNews = ({ kind }) => ["headline", "event", "lost-commits"].includes(kind);

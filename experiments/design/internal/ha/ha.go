@@ -54,7 +54,6 @@ func (c *Cluster) AddTo(t *scenario.Topology) {
 		t.Nodes = append(t.Nodes, c.env.StorageNode(name, zones[i], boot, monitorDisk))
 	}
 	t.Endpoints.Finder, t.Switchover, t.Instances = c.Finder, c.switchover, c.cfg.Instances
-	t.Heartbeat = c.cfg.Beat
 	if len(c.cfg.Instances) > 1 {
 		t.Primary = c.cfg.Instances[0]
 	}

@@ -126,9 +126,6 @@ func (in *inspector) steps(c *pagehistory.Copy, pinned *pagehistory.Record) (ste
 
 		step := f.step(c.Events[first:i+1], w, pinned)
 		step.Event, step.At, step.last, first = e.Number, e.At, e, i+1
-		if e.Kind == pagehistory.Logged { // it follows its event, so a replay shows it only at the next one
-			step.Event++
-		}
 		if step.Text != "" {
 			steps = append(steps, step)
 		}

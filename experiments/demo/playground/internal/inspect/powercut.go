@@ -141,44 +141,22 @@ func (w *Write) judgeChecks(fate string, cut time.Duration, damage pagehistory.F
 	case fate == survived: // a commit in the WAL does not help if the row's page is wrong
 		fate = doubtful
 	}
-	return fate, text + "The cause may be this cut, or another fault of the plan."
+	return fate, strings.TrimSpace(text)
 }
 
 // undamaged stands for the fate of torn pages if none of them stays torn.
 const undamaged = pagehistory.NotRead
 
-// tearFate is Tear.Fate, except for a page that was only read, as by a volume snapshot, before redo replaced it.
-func (w *Write) tearFate(t *pagehistory.Tear) pagehistory.Fate {
-	c := w.history.Copy(t.Machine, t.Page)
-	if c == nil || t.Fate != pagehistory.ReadBack {
-		return t.Fate
-	}
-
-	for _, e := range c.Events {
-		switch {
-		case e.Number < t.Event:
-		case e.Kind == pagehistory.Logged:
-			return t.Fate
-		case e.Kind == pagehistory.Replayed && e.Record.Image:
-			return pagehistory.FromImage
-		case e.Kind == pagehistory.Replayed && e.Record.Init:
-			return pagehistory.Rebuilt
-		}
-	}
-	return t.Fate
-}
-
 // staysTorn reports whether a server read a torn page, and had no intact copy to replace it with. A page of parts tolerates a tear.
 func (w *Write) staysTorn(t *pagehistory.Tear) bool {
-	fate := w.tearFate(t)
-	return t.IsPage && !t.Page.Rel.HasParts() && pagehistory.ReadBack <= fate && fate < pagehistory.BeforeRedo
+	return t.IsPage && !t.Page.Rel.HasParts() && pagehistory.ReadBack <= t.Fate && t.Fate < pagehistory.BeforeRedo
 }
 
 // describeTear says what a power cut did to the writer's pages. damage is the fate of a page that stays torn, or undamaged.
 func (w *Write) describeTear(cut time.Duration) (text string, damage pagehistory.Fate) {
 	for _, t := range w.history.Tears {
 		// A failover can leave a torn page unread.
-		fate := w.tearFate(t)
+		fate := t.Fate
 		isRelevant := !t.Page.Rel.HasParts() && fate >= pagehistory.BeforeRedo || w.staysTorn(t)
 		if !t.IsPage || !isRelevant || t.Machine != w.writer.Machine || t.At != cut {
 			continue
@@ -224,7 +202,7 @@ func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 	}
 	commit := w.run.Records[w.index]
 	if commit.Discarded <= recovered {
-		text = subject + " finds that its WAL ends before the commit record. " + w.explainLostCopies(cut, recovered) + w.client
+		text = subject + " finds that its WAL ends before the commit record. " + w.describeLostCopies(cut) + w.client
 		if commit.Acknowledged == 0 {
 			return lost, text + " had no answer yet, so no promise is broken."
 		} else if commit.Acknowledged >= cut {
@@ -243,33 +221,17 @@ func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 	return survived, text
 }
 
-// explainLostCopies says why a recovery lacks a commit record that some nodes had synced before a power cut.
-func (w *Write) explainLostCopies(cut, recovered time.Duration) string {
+// describeLostCopies names the nodes whose disks had confirmed a sync of the commit record before a power cut.
+func (w *Write) describeLostCopies(cut time.Duration) string {
 	var names []string
 	for _, c := range w.syncedCopies(cut - 1) {
-		if w.ignoresSyncs(c.node, c.Synced) {
-			return c.node.Name + "'s disk had reported the sync as done, without storing the record. "
-		}
 		names = append(names, c.node.Name)
 	}
 
-	switch next := w.run.Nodes[w.run.Opened.At(recovered)]; {
-	case names == nil:
+	if names == nil {
 		return ""
-	case next != w.writer && len(next.Log) > 0 && !slices.Contains(names, next.Name):
-		return fmt.Sprintf("Only %s had synced it. ", format.List(names))
-	case len(names) < w.commit.Required:
-		return fmt.Sprintf("Only %s had synced it, and recovery may discard a commit that has fewer than %d copies. ", format.List(names), w.commit.Required)
 	}
-	return fmt.Sprintf("%s had synced it, but recovery could not read it there. ", format.List(names))
-}
-
-// ignoresSyncs reports whether a fault makes the disk of a node's WAL acknowledge syncs or writes that it does not carry out.
-func (w *Write) ignoresSyncs(node *recording.Node, at time.Duration) bool {
-	return slices.ContainsFunc(w.run.Faults, func(f recording.Fault) bool {
-		isFalseSync := strings.Contains(f.Action, "lost-sync") || strings.Contains(f.Action, "lost-write")
-		return isFalseSync && !strings.Contains(f.Action, "/data ") && slices.Contains(f.Nodes, node.Name) && f.From <= at && at <= f.To
-	})
+	return fmt.Sprintf("Its sync had been confirmed only on %s. ", format.List(names))
 }
 
 // describeCopies says which nodes had the commit record at a power cut, and which got it before the recovery.

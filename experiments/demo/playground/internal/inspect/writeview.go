@@ -168,3 +168,10 @@ func (w *Write) pagePlace(label string, c *PageCopy, at time.Duration) Place {
 	}
 	return place
 }
+
+// ignoresSyncs reports whether a fault makes the disk of a node's WAL acknowledge syncs or writes that it does not carry out.
+func (w *Write) ignoresSyncs(node *recording.Node, at time.Duration) bool {
+	return slices.ContainsFunc(w.run.Faults, func(f recording.Fault) bool {
+		return f.FakesWALSyncs && slices.Contains(f.Nodes, node.Name) && f.From <= at && at <= f.To
+	})
+}

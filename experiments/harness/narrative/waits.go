@@ -1,0 +1,243 @@
+package narrative
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"tornpage/faults"
+	"tornpage/internal/format"
+)
+
+// Wait is what the requests on a server, or any of its tasks, were seen to wait for.
+type Wait struct {
+	Process string
+	Kind    WaitKind
+	Event   string // the wait event, such as "IO:WALSync"
+	IsRead  bool   // the request is known to change nothing
+
+	Statement, Holder string // of a LockWait: Holder has the lock, or is ahead in its queue
+}
+
+// WaitKind says where the cause of a Wait lies.
+type WaitKind uint8
+
+// The kinds. The last two are about any task of a server, and the others about its requests.
+const (
+	InternalWait WaitKind = iota
+	LockWait
+	DiskWait
+	CommitWait // for the server's own WAL disk, or for other servers
+	PeerWait
+	WALDiskBusy
+	DataDiskBusy
+)
+
+// waitObjects complete "waited for".
+var waitObjects = [...]string{
+	InternalWait: "its other tasks", DiskWait: "its disk", CommitWait: "their WAL to become durable", PeerWait: "another server",
+	WALDiskBusy: "its WAL disk", DataDiskBusy: "its data disk",
+}
+
+// describeWaits follows the requests that were outstanding in a span to the servers that held them up, and returns a clause for each link of that chain.
+// It leaves out other servers that a step took down, if reruns have shown which steps matter and that step is not among them.
+func (d *facts) describeWaits(f *flow, s span, isCommit bool, cause *Cause) (clauses []string) {
+	servers := d.serversOf(f, s)
+	followsPeers, toldEvents := d.FirstWriter == "", map[string]bool{}
+	for _, server := range servers {
+		own, involvesPeers := d.describeServer(server, s, isCommit, toldEvents)
+		clauses, followsPeers = append(clauses, own...), followsPeers || involvesPeers
+	}
+
+	if followsPeers {
+		clauses = append(clauses, d.describePeers(servers, s, cause)...)
+	}
+
+	// A wait at the very end is part of the recovery, and so is that of a server which was away.
+	marks := d.Log.waits
+	if isCommit && len(d.Failovers()) == 0 {
+		marks = slices.Concat(marks, d.Log.unpromoted)
+	}
+	for i, m := range marks {
+		isRelated := slices.Contains(servers, m.process) || followsPeers || i >= len(d.Log.waits)
+		if isRelated && s.from <= m.at && m.at < s.to-s.length()/10 && !d.isAbsent(m.process, s) {
+			clauses = union(clauses, []string{m.process + " waited for " + m.Source})
+		}
+	}
+	return clauses
+}
+
+// serversOf returns the servers to which the requests of a flow went in a span.
+func (d *facts) serversOf(f *flow, s span) (servers []string) {
+	for _, w := range f.waits {
+		if w.server != "" && w.overlap(s) > 0 {
+			servers = union(servers, []string{w.server})
+		}
+	}
+
+	// A client that cannot connect sends no request, and a proxy passes requests on.
+	if !f.onReplica && d.FirstWriter != "" {
+		writers := d.writerBoots()
+		for i, b := range writers {
+			isReplaced := i+1 < len(writers) && d.Log.TimeOf(writers[i+1].OpenedAt) <= s.from
+			if !isReplaced && d.Log.TimeOf(b.OpenedAt) <= s.to {
+				servers = union(servers, []string{b.Host})
+			}
+		}
+	} else if servers == nil {
+		for _, b := range d.History.Boots {
+			if b.Follower == f.onReplica && d.Log.TimeOf(b.OpenedAt) <= s.to {
+				servers = union(servers, []string{b.Host})
+			}
+		}
+	}
+	return servers
+}
+
+// describeServer says what kept a server from answering, and reports whether other servers may have a part in that.
+// It leaves out a wait event that has been told of another server.
+func (d *facts) describeServer(server string, s span, isCommit bool, toldEvents map[string]bool) (clauses []string, involvesPeers bool) {
+	say := func(state string, length time.Duration) bool {
+		isNotable := length >= max(s.length()/10, 1)
+		if isNotable {
+			clauses = append(clauses, fmt.Sprintf("%s was %s for %s of that time", server, state, format.Duration(length)))
+		}
+		return isNotable
+	}
+
+	hasExited := slices.ContainsFunc(d.outages, func(o outage) bool { return o.Process == server && o.Reason != nil && o.overlaps(s) })
+	involvesPeers = say("down", d.downFor(server, s)) && hasExited
+	restarting, paused := d.restartingFor(server, s), d.pausedFor(server, s)
+	involvesPeers = say("restarting", restarting) || involvesPeers
+	if say("paused", paused); restarting+paused > s.length()/2 { // its requests wait for that, whatever their wait events are
+		return clauses, involvesPeers
+	}
+
+	isOfFlow := func(w Wait) bool { return isCommit && !w.IsRead || !isCommit && (w.IsRead || w.Kind != CommitWait) }
+	if w, ok := d.longestWait(server, s, func(w Wait) bool { return w.Kind == LockWait && isOfFlow(w) }); ok {
+		clauses = append(clauses, fmt.Sprintf("%q waited for a lock (%s) behind %q", w.Statement, w.Event, w.Holder))
+	}
+	w, ok := d.longestWait(server, s, func(w Wait) bool { return w.Kind != LockWait && w.Kind < WALDiskBusy && isOfFlow(w) })
+	if !ok || toldEvents[w.Event] {
+		return clauses, involvesPeers
+	}
+	toldEvents[w.Event] = true
+
+	clause := fmt.Sprintf("requests on %s waited for %s (%s)", server, waitObjects[w.Kind], w.Event)
+	disk, isDiskBusy := d.longestWait(server, s, func(disk Wait) bool {
+		return disk.Kind == WALDiskBusy && w.Kind == CommitWait || disk.Kind >= WALDiskBusy && w.Kind == InternalWait
+	})
+	if isDiskBusy {
+		clause += fmt.Sprintf(", and %s for %s (%s)", server, waitObjects[disk.Kind], disk.Event)
+	}
+	return append(clauses, clause), involvesPeers || !isDiskBusy && w.Kind != InternalWait
+}
+
+// describePeers names the servers that the design depends on, and that for half of a span were down or paused, waited for their disks, or were cut off from some servers.
+func (d *facts) describePeers(servers []string, s span, cause *Cause) (clauses []string) {
+	roles := d.Roles
+	if roles == nil && d.FirstWriter == "" {
+		roles = []Role{{Servers: slices.DeleteFunc(slices.Clone(d.Processes), func(p string) bool { return !d.IsServer(p) })}}
+	}
+
+	for _, role := range roles {
+		var states []string
+		peersIn := map[string][]string{}
+		for _, peer := range role.Servers {
+			isCleared := func(o outage) bool {
+				return o.Process == peer && o.overlaps(s) && cause != nil && o.Step != 0 && !slices.Contains(cause.Steps(), o.Step)
+			}
+			if state := d.stateOf(peer, servers, s); state != "" && !slices.Contains(servers, peer) && !slices.ContainsFunc(d.outages, isCleared) {
+				states, peersIn[state] = union(states, []string{state}), union(peersIn[state], []string{peer})
+			}
+		}
+
+		for _, state := range states {
+			subject := format.List(peersIn[state])
+			if len(role.Servers) > 2 && role.Name != "" && !role.Spares {
+				subject = fmt.Sprintf("%d of %d %ss (%s)", len(peersIn[state]), len(role.Servers), role.Name, subject)
+			}
+			if state == "down" || state == "paused" {
+				state = wasOrWere(len(peersIn[state])) + " " + state
+			}
+			clauses = append(clauses, subject+" "+state+" for most of that time")
+		}
+	}
+	return clauses
+}
+
+// stateOf returns "down", "paused" or a predicate for a server that could not serve some askers for half of a span, or "".
+func (d *facts) stateOf(server string, askers []string, s span) string {
+	half := s.length() / 2
+	if d.downFor(server, s) > half {
+		return "down"
+	} else if d.pausedFor(server, s) > half {
+		return "paused"
+	} else if w, ok := d.longestWait(server, s, func(w Wait) bool { return w.Kind >= WALDiskBusy }); ok {
+		return fmt.Sprintf("waited for a disk (%s)", w.Event)
+	}
+
+	for _, asker := range askers {
+		away := d.downFor(asker, s) + d.pausedFor(asker, s)
+		if overlapOf(d.Log.silences[link{asker, server}], s)-away > half {
+			return "received nothing that " + asker + " sent"
+		} else if overlapOf(d.Log.silences[link{server, asker}], s)-away > half {
+			return "could not reach " + asker
+		}
+	}
+	return ""
+}
+
+// longestWait returns the longest of some waits of a server in a span. It reports false unless that took more than half of the span.
+func (d *facts) longestWait(server string, s span, selects func(Wait) bool) (Wait, bool) {
+	total := map[Wait]time.Duration{}
+	for w, spans := range d.Log.sampled {
+		if w.Process == server && selects(w) {
+			total[w] = overlapOf(spans, s)
+		}
+	}
+
+	waits := slices.SortedFunc(maps.Keys(total), func(a, b Wait) int {
+		return cmp.Or(cmp.Compare(total[b], total[a]), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
+	})
+	if len(waits) == 0 {
+		return Wait{}, false
+	}
+	return waits[0], total[waits[0]] > s.length()/2
+}
+
+func (d *facts) downFor(server string, s span) (total time.Duration) {
+	for _, o := range d.outages {
+		if o.Process == server {
+			total += o.overlap(s)
+		}
+	}
+	return total
+}
+
+// pausedFor returns how much of a span the longest pause of a server took. A pause ends with its process.
+func (d *facts) pausedFor(server string, s span) (longest time.Duration) {
+	for _, f := range d.faults {
+		if pause := f.span(); f.Action == (faults.Pause{Host: server}) {
+			for _, o := range d.outages {
+				if o.Process == server && o.overlaps(pause) {
+					pause.to = min(pause.to, o.from)
+				}
+			}
+			longest = max(longest, pause.overlap(s))
+		}
+	}
+	return longest
+}
+
+// restartingFor returns how much of a span a server spent between its restarts and its openings.
+func (d *facts) restartingFor(server string, s span) (total time.Duration) {
+	for _, b := range d.Boots {
+		if b.Process == server && b.Number > 1 && b.OpenedAt != 0 {
+			total += s.overlap(span{b.Start.At, d.Log.TimeOf(b.OpenedAt)})
+		}
+	}
+	return total
+}
