@@ -55,6 +55,8 @@ type PageState struct {
 	// LastImage is the end of the last record that has the page's image, or builds the page from
 	// nothing. It may be 0 if that was before this boot. Redo sees the image if LastImage > RedoStart.
 	LastImage wal.LSN
+	// Record is the kind of the WAL record that changes the page. In OnWrite it is XLOG/FPI_FOR_WRITE.
+	Record wal.Kind
 }
 
 // imager applies the ImagePolicy of one boot.
@@ -158,7 +160,7 @@ func (s *Storage) addImages(m *wal.MTR, builtFor wal.LSN) error {
 		if !s.fpw || p == nil || id.Rel.HasParts() {
 			continue
 		}
-		wanted := s.policy.OnChange(PageState{id, p, s.policy.starts[0].End, s.policy.lastImage[id]})
+		wanted := s.policy.OnChange(PageState{id, p, s.policy.starts[0].End, s.policy.lastImage[id], wal.KindOf(m.Rmgr(), m.Info())})
 		if wanted && !hasImage && flags&(wal.WillInit|wal.NoImage|wal.Implied) == 0 {
 			m.WantImage(i)
 			added = true
@@ -184,12 +186,13 @@ func (s *Storage) markIfUnprotected(id page.ID) {
 // logImageForWrite logs an image of a page that is about to be written, if OnWrite asks for one.
 // No change of the page may be logged during the call, or redo would undo it with this image.
 func (s *Storage) logImageForWrite(id page.ID, p *page.Page, redoStart wal.LSN) {
-	if !s.fpw || id.Rel.HasParts() || !s.policy.OnWrite(PageState{id, p, redoStart, s.policy.lastImage[id]}) {
+	record := wal.KindOf(wal.RmgrXLOG, wal.InfoFPIForWrite)
+	if !s.fpw || id.Rel.HasParts() || !s.policy.OnWrite(PageState{id, p, redoStart, s.policy.lastImage[id], record}) {
 		return
 	}
 
 	var m wal.MTR
-	m.Reset(wal.RmgrXLOG, wal.InfoFPIForWrite, 0)
+	m.Reset(record.Rmgr, record.Info, 0)
 	m.Touch(0, id, p, wal.Standard|wal.ForceImage)
 	m.Build(0)
 	s.m.Charge(host.WorkRecord, 1)

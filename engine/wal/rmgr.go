@@ -69,6 +69,23 @@ const (
 // Operations of Standby.
 const InfoRunningXacts uint8 = 0x10
 
+// Kind says what a record does. An insert into a table is Kind{RmgrHeap, InfoHeapInsert}, also if it begins a new page.
+type Kind struct {
+	Rmgr Rmgr
+	Info uint8 // one of the Info constants of that resource manager
+}
+
+// KindOf returns the kind of a record with the given header fields.
+func KindOf(m Rmgr, info uint8) Kind {
+	if m == RmgrHeap || m == RmgrHeap2 || m == RmgrTransaction {
+		return Kind{m, info & HeapOpMask} // XactOpMask is the same
+	}
+	return Kind{m, info & 0xF0}
+}
+
+// String returns pg_waldump's name, such as "Heap2/PRUNE".
+func (k Kind) String() string { return OpName(k.Rmgr, k.Info) }
+
 // OpName is pg_waldump's name of a record's kind, "Heap/INSERT+INIT".
 func OpName(m Rmgr, info uint8) string {
 	name := ""

@@ -109,6 +109,8 @@ type PageChain struct {
 	Bytes  int           // of the WAL records of those deltas
 	Age    time.Duration // since the oldest delta arrived
 	Idle   time.Duration // since the newest delta arrived
+
+	Record wal.Kind // of the WAL record that is the new delta; zero with IsRead or IsIdle
 }
 
 // Events are optional callbacks for checks and metrics. They must not block or

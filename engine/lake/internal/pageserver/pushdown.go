@@ -78,6 +78,9 @@ func (t *timeline) wantsImage(key layer.Key, chain config.PageChain) bool {
 	}
 
 	chain.ID, chain.Reads = key.Page(), t.pushdown.reads[key]
+	if !chain.IsRead && !chain.IsIdle {
+		chain.Record = wal.KindOf(t.record.Rmgr, t.record.Info)
+	}
 	if counter := t.pushdown.counters[key]; counter != nil && counter.deltas > 0 {
 		chain.Age, chain.Idle = t.shard.m.Now()-counter.oldest, t.shard.m.Now()-counter.newest
 	}
