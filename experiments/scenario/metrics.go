@@ -10,6 +10,7 @@ import (
 // Values outside the measured window are ignored.
 type Metrics struct {
 	Active     bool // set by the runner during the window
+	Ended      bool // set by the runner at the final power cut
 	Counters   map[string]uint64
 	Histograms map[string]*hdrhistogram.Histogram
 

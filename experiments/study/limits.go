@@ -1,9 +1,7 @@
 package study
 
 import (
-	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,55 +10,12 @@ import (
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
-	"tornpage/experiments/study/internal/plan"
 	"tornpage/internal/format"
 )
 
 // A user's code may have limits that a scaled-down run never reaches. An image policy is therefore shown the
 // full-size server, and any other design is run again at a larger size. A verdict on safety names those sizes.
 // For limits of time, see uptime.go.
-
-// measure returns a point as it was simulated. Showing a policy the full-size server takes time, so
-// the later seeds do without that if it changed no figure of the first.
-func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
-	if run.PolicyFactor() == 1 {
-		return q.simulate(ctx, run, seed, windowOnly)
-	}
-
-	fullSize := run.WithFullSizePolicy()
-	first, err := q.simulate(ctx, fullSize, q.study.FirstSeed, windowOnly)
-	hasFineTimer := first.Metrics[setting.FineTimers+perTxn] > 0
-	if err != nil || seed == q.study.FirstSeed && !hasFineTimer {
-		return first, err
-	}
-
-	small, err := q.simulate(ctx, run, q.study.FirstSeed, windowOnly)
-	if err != nil {
-		return small, err
-	}
-
-	// A timer cannot fire between the copies of a page, so it may be the cause of any difference.
-	unprotected, _ := countUnprotected([]Trial{first.Trial})
-	differs := unprotected > 0 || !withinFactor(small.Metrics[WALBytes], first.Metrics[WALBytes], 1+alternatives.ScaleTolerance)
-	isDistorted := hasFineTimer && differs
-	if !isDistorted && !maps.Equal(small.Metrics, first.Metrics) {
-		return q.simulate(ctx, fullSize, seed, windowOnly)
-	}
-
-	point, err := q.simulate(ctx, run, seed, windowOnly)
-	point.UnprotectedWrites = nil // it would be the count of another size
-	if isDistorted {
-		point.Unsettled = timerTooFine
-	}
-	return point, err
-}
-
-const timerTooFine = "a scaled-down run cannot time the policy's timers of under a second (read the clock in the policy's functions instead, or give --duration)"
-
-// missedFullSize reports whether a policy could not be shown the full-size server.
-func (a *Arm) missedFullSize() bool {
-	return len(a.Points) > 0 && a.Points[0].Unsettled == timerTooFine
-}
 
 // withholdScaleDependent withholds the figures of each user's design that gave another result at a larger size.
 func (r *Result) withholdScaleDependent() {
@@ -199,7 +154,7 @@ func (a *Arm) describeLargerTest() string {
 	}
 
 	var seen []string
-	if factor := a.run.PolicyFactor(); factor > 1 && !a.missedFullSize() {
+	if factor := a.run.PolicyFactor(); factor > 1 {
 		data := describe.FormatData(a.server.DataBytes * factor / a.Scale)
 		if factor >= a.Scale {
 			data = "all " + data

@@ -153,7 +153,7 @@ func (r *Result) dataLoss() (string, report.RiskLevel) {
 	switch {
 	case len(r.harms()) > 0 || slices.ContainsFunc(r.Arms, (*Arm).hasUnsafeLimit) || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
 		return text, report.DataLost
-	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() || a.missedFullSize() }):
+	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() }):
 		return text, report.DataLossUntested
 	}
 	return text, report.DataKept

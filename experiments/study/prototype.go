@@ -42,7 +42,7 @@ func (p *Point) describePrototype(r *run.Result) {
 // isBuiltInFigure reports whether a counter or a histogram belongs to the built-in design that a user's is made from.
 func isBuiltInFigure(name string) bool {
 	isReconstruction := slices.ContainsFunc(reconstructionMetrics, func(m Metric) bool { return m.Key == name+perTxn || m.Key == name+"_p99" })
-	return isReconstruction || strings.HasPrefix(name, setting.UnprotectedWrites) || name == setting.FineTimers ||
+	return isReconstruction || strings.HasPrefix(name, setting.UnprotectedWrites) ||
 		name+perTxn == layerUploads || strings.HasPrefix(name, "ingest_bytes_shard")
 }
 

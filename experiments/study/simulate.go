@@ -62,12 +62,12 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 
 	// An alternative says nothing about an arm whose figures are withheld, and would run to the same limit.
 	if !isOwn && a.outside() && len(t.batch.arms) == len(own.arms) {
-		if p, err := q.measure(ctx, own.arms[t.arm].run, seed, false); err == nil && p.Unsettled != "" {
+		if p, err := q.simulate(ctx, own.arms[t.arm].run, seed, false); err == nil && p.Unsettled != "" {
 			run, isOwn = own.arms[t.arm].run, true
 		}
 	}
 
-	point, err := q.measure(ctx, run, seed, !isOwn && t.batch.Role != alternatives.HiddenLimits)
+	point, err := q.simulate(ctx, run, seed, !isOwn && t.batch.Role != alternatives.HiddenLimits)
 	if err != nil {
 		return err
 	}
@@ -99,8 +99,9 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 	return nil
 }
 
-// simulate returns the point of exactly this run. An alternative needs no power cut, recovery and audit after its window.
+// simulate returns the point of a run as it was measured. An alternative needs no power cut, recovery and audit after its window.
 func (q *queue) simulate(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
+	run = run.WithFullSizePolicy()
 	run.Plan.Seed = seed
 	key := run.Plan.String()
 	for _, m := range q.study.Metrics {

@@ -127,7 +127,7 @@ func (r *Result) risks() (sentences []string) {
 		if a.Risk == nil || a.harm() != "" {
 			return ""
 		}
-		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.unprotectedVerdict(), a.missedFullSize())
+		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.unprotectedVerdict())
 	}, describeUnharmed)
 	untried := r.groupArms(func(a *Arm) string {
 		if a.Risk == nil && a.harm() == "" {
@@ -180,8 +180,6 @@ func describeUnharmed(arms []*Arm) string {
 	switch {
 	case a.isUnprotected():
 		return fmt.Sprintf("%s, although %s happened to do no damage", a.unprotectedVerdict(), cuts)
-	case a.missedFullSize():
-		return fmt.Sprintf("not tested at the server's size, because of the policy's timers (all data was correct after %s)", cuts)
 	case !a.overwritesPages():
 		return "all data was correct after " + cuts
 	case !a.Risk.Tested:

@@ -37,7 +37,7 @@ func (q *queue) needsLargerSize(ctx context.Context, t task) (bool, error) {
 	own := q.study.stated[0].arms[t.arm]
 	var smaller []*Point
 	for seed := range uint64(q.study.Seeds) {
-		p, err := q.measure(ctx, own.run, q.study.FirstSeed+seed, false)
+		p, err := q.simulate(ctx, own.run, q.study.FirstSeed+seed, false)
 		if err != nil {
 			return false, err
 		}
@@ -51,7 +51,7 @@ func (q *queue) needsLargerSize(ctx context.Context, t task) (bool, error) {
 		if b.Role != alternatives.LargerSize || b.Skipped {
 			continue
 		}
-		p, err := q.measure(ctx, b.arms[t.arm].run, t.seed, true)
+		p, err := q.simulate(ctx, b.arms[t.arm].run, t.seed, true)
 		if err != nil || tailAgrees(smaller, &p) {
 			return false, err
 		}

@@ -165,7 +165,7 @@ func TestImagesOfAllVisiblePagesWithholdWAL(t *testing.T) {
 		require.Equal(t, withheld, r.withholds(WALBytes), "%s: %v", settings, r.Summary)
 
 		if withheld { // an alternative ends with its window
-			point, err := newQueue(&description{}, Options{}).measure(t.Context(), r.Arms[0].run, 1, true)
+			point, err := newQueue(&description{}, Options{}).simulate(t.Context(), r.Arms[0].run, 1, true)
 			require.NoError(t, err)
 			require.NotEmpty(t, point.WALDiffers)
 		}

@@ -239,6 +239,7 @@ func (m *meter) Drive() sim.Why {
 	for _, c := range x.Clients { // so that the audit sees a database at rest
 		x.World.Kill(c.Name)
 	}
+	m.metrics.Ended = true
 	m.recoverAsPostgres()
 	for _, n := range x.Topology.Nodes { // whichever of them is the writer by now
 		x.World.PowerOff(scenario.MachineOf(n.Name))

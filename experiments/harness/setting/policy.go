@@ -12,5 +12,4 @@ const (
 const (
 	UnprotectedWrites = "unprotected_page_writes"     // that redo could not have repaired
 	FirstUnprotected  = UnprotectedWrites + "_from_s" // the time of the first, in seconds of the policy's clock
-	FineTimers        = "policy_fine_timers"          // 1 if the policy set a timer that is too short for a scaled-down run
 )

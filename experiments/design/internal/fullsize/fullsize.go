@@ -3,6 +3,7 @@
 //
 // With the factor N, each simulated page stands for N pages, its copies. The policy is asked about each
 // copy, and sees LSNs and times that are N times as large. The simulation follows the answer for one copy.
+// The questions about the others are spread evenly over the time that follows; see spread.go.
 //
 // Small tables and the last page of a growing one are no larger on the real server, but change N times
 // as often. Such a hot page has one copy, about which the policy is asked N times.
@@ -19,7 +20,6 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
-	"tornpage/internal/clockshift"
 )
 
 // Factors say how many times larger than the simulated server is the one that a policy sees.
@@ -49,10 +49,7 @@ type View struct {
 	simulated  *scenario.Env
 	lastBlock  map[page.Rel]uint32 // the highest that the policy was asked about
 	smallTable uint32              // a relation with fewer pages was not scaled down
-	isExtra    bool                // the simulation does not follow the present call, so its costs do not count
-
-	clock    time.Duration // of the full-size server
-	isAsking bool          // the policy is being asked about a page, during which the clock stands
+	spread
 }
 
 // newView returns the view for the factor in the run's plan.
@@ -78,38 +75,6 @@ func newView(env *scenario.Env) *View {
 	return v
 }
 
-// longestLag is the resolution of the policy's time, because all copies of a page are asked about at one simulated instant.
-const longestLag = time.Second
-
-// now returns the time of the full-size server. Questions about pages see an earlier time, from
-// which forOtherCopies catches up, because the copies of a page must not all change at one instant.
-func (v *View) now(simulated time.Duration) time.Duration {
-	present := simulated * v.clockFactor
-	if v.isAsking && v.factor > 1 {
-		present -= longestLag
-	}
-
-	v.clock = max(v.clock, present)
-	return v.clock
-}
-
-// call runs the policy's code under the clock of the full-size server. f must not block.
-func (v *View) call(f func()) {
-	world := v.simulated.World
-	v.Env.World = world // a design may create its policy before the world exists
-
-	clockshift.Set(world, v.now(world.Now())-world.Now())
-	defer clockshift.Set(world, 0)
-	f()
-}
-
-// ask is call for a question about a page.
-func (v *View) ask(f func()) {
-	v.isAsking = true
-	v.call(f)
-	v.isAsking = false
-}
-
 // isHot reports whether a page stands for one page that changes more often, and not for several.
 func (v *View) isHot(id page.ID) bool {
 	const smallTable, shareOfLargest = 32, 8
@@ -129,24 +94,8 @@ func (v *View) isHot(id page.ID) bool {
 // the others differs between pages, so that the simulated pages sample all block numbers.
 func (v *View) copyOf(id page.ID, n int) page.ID {
 	factor := uint32(v.factor)
-	offset := uint32(host.Mix(uint64(id.Rel)<<32|uint64(id.Block))%uint64(factor)) + uint32(n)
+	offset := uint32(host.Mix(uint64(id.Rel)<<32|uint64(id.Block))) + uint32(n)
 	return page.ID{Rel: id.Rel, Block: id.Block*factor + offset%factor}
-}
-
-// forOtherCopies calls f for a range of the copies that the simulation does not follow. The policy's counters and CPU time do not count meanwhile.
-func (v *View) forOtherCopies(from, to int, f func(n int)) {
-	metrics := v.simulated.Metrics
-	wasActive := metrics.Active
-	v.isExtra, metrics.Active = true, false
-
-	// Several rounds can fall on one simulated instant, so each leaves some time for the next.
-	const roundsToCatchUp = 8
-	present := v.simulated.World.Now() * v.clockFactor
-	for n := from; n < to; n++ {
-		v.ask(func() { f(n) })
-		v.clock += (present - v.clock) / time.Duration(roundsToCatchUp*v.factor)
-	}
-	v.isExtra, metrics.Active = false, wasActive
 }
 
 // machine has the clock of the full-size server, and charges CPU time only for the calls that the simulation follows.
@@ -155,19 +104,24 @@ type machine struct {
 	view *View
 }
 
-func (m machine) Now() time.Duration    { return m.view.now(m.Machine.Now()) }
-func (m machine) Wall() time.Time       { return m.Machine.Wall().Add(m.Now() - m.Machine.Now()) }
-func (m machine) Sleep(d time.Duration) { m.Machine.Sleep(m.shorten(d)) }
+func (m machine) Now() time.Duration { return m.view.now() }
+func (m machine) Wall() time.Time    { return m.Machine.Wall().Add(m.Now() - m.Machine.Now()) }
+
+// Sleep lets the questions that are due before its end come first.
+func (m machine) Sleep(d time.Duration) {
+	m.Machine.Sleep(m.shorten(d))
+	m.view.catchUpForTimer()
+}
 
 func (m machine) After(d time.Duration, f func()) {
-	m.Machine.After(m.shorten(d), func() { m.view.call(f) })
+	m.Machine.After(m.shorten(d), func() {
+		m.view.catchUpForTimer()
+		m.view.call(f)
+	})
 }
 
 // shorten returns the simulated length of a wait. It rounds up, or a loop of short waits would stop the clock.
 func (m machine) shorten(d time.Duration) time.Duration {
-	if m.view.factor > 1 && d < longestLag {
-		m.view.simulated.Metrics.Counters[setting.FineTimers] = 1
-	}
 	return d/m.view.clockFactor + min(d%m.view.clockFactor, 1)
 }
 

@@ -19,40 +19,40 @@ type LocalPolicy struct {
 	server string
 	user   local.ImagePolicy
 	pages  map[page.ID]*pageCopies
-	random host.Rand
-	latest wal.LSN // the end of the last record, or the start of the last checkpoint
-	began  wal.LSN // the start of the last checkpoint
+	spare  []*question // that all copies have been asked
 
-	// A transaction's changes of a page follow each other closely, which matters to a policy with a cache.
-	// The other copies therefore wait until a few changes have gathered, and then repeat those one copy at a time.
-	waiting []change
+	latest    wal.LSN // the end of the last record that changed a page
+	began     wal.LSN // the start of the last checkpoint
+	redoStart wal.LSN // as OnChange would get it now
 }
 
 // pageCopies is the state of the pages that one simulated page stands for. Its LSNs are those of the simulation.
 type pageCopies struct {
-	images   []diskcheck.PageImages // by copy
-	isHot    bool                   // at its last change
-	hotImage wal.LSN                // the last that the policy wanted in a call that the simulation did not follow
+	copies []pageCopy
+	isHot  bool // at its last change
+
+	// The last change of a hot page, and its last image, in the calls that the simulation did not follow.
+	hotChange, hotImage wal.LSN
 
 	// The question about the record that is being appended, and its answer.
 	asked      local.PageState
-	pageLSN    wal.LSN
 	wantsImage bool
-	askedEarly bool // about one of the other copies
 }
 
-// change is one page of a WAL record.
-type change struct {
-	*pageCopies
+// pageCopy is one page of the full-size server.
+type pageCopy struct {
+	images diskcheck.PageImages
+	lsn    wal.LSN // of its last change
+}
+
+// question is a change or a write of a page, which the other copies repeat.
+type question struct {
 	state   local.PageState
 	content page.Page
-	end     wal.LSN
-
-	wasAsked, isHot      bool
-	skipsLastCopy        bool // onChange has asked about it
-	isForced, takesImage bool // it has an image whatever the answer, and it can have one
-	isHint               bool
 }
+
+// change is what a WAL record does to one of its pages.
+type change struct{ isForced, takesImage, isHint bool }
 
 // NewLocalPolicy creates the user's policy for a measured run.
 func NewLocalPolicy(env *scenario.Env, m host.Machine, newPolicy func(*scenario.Env, host.Machine) local.ImagePolicy) *LocalPolicy {
@@ -74,51 +74,51 @@ func (p *LocalPolicy) ImagePolicy() local.ImagePolicy {
 	return policy
 }
 
-func (p *LocalPolicy) chooseRedoStart(starts []wal.LSN) wal.LSN {
-	p.repeatWaiting()
-	p.began = starts[len(starts)-1]
-	p.latest = max(p.latest, p.began)
-	if p.user.RedoStart == nil {
-		return starts[len(starts)-1]
-	}
-
+func (p *LocalPolicy) chooseRedoStart(starts []wal.LSN) (chosen wal.LSN) {
 	var enlarged []wal.LSN
 	for _, lsn := range starts {
 		enlarged = append(enlarged, p.enlarge(lsn))
 	}
-	var chosen wal.LSN
-	p.view.call(func() { chosen = p.user.RedoStart(slices.Clone(enlarged)) })
-	if i := slices.Index(enlarged, chosen); i >= 0 {
-		return starts[i]
+
+	p.view.call(func() {
+		if chosen = enlarged[len(starts)-1]; p.user.RedoStart != nil {
+			chosen = p.user.RedoStart(slices.Clone(enlarged))
+		}
+	})
+	if i := slices.Index(enlarged, chosen); i >= 0 { // if not, the storage reports that mistake
+		chosen = starts[i]
 	}
-	return chosen // the storage reports that mistake
+	p.began, p.redoStart = starts[len(starts)-1], chosen
+	return chosen
 }
 
 func (p *LocalPolicy) enlarge(lsn wal.LSN) wal.LSN { return lsn * p.view.lsnFactor }
 
-func (p *LocalPolicy) copiesOf(id page.ID, lastImage wal.LSN) *pageCopies {
-	if p.pages[id] == nil {
-		p.pages[id] = &pageCopies{images: slices.Repeat([]diskcheck.PageImages{{Last: lastImage}}, p.view.factor), isHot: p.view.isHot(id)}
+// currentLSN returns the LSN for a record that the simulation does not log.
+func (p *LocalPolicy) currentLSN() wal.LSN { return max(p.latest, p.began+1, p.redoStart+1) }
+
+func (p *LocalPolicy) copiesOf(state local.PageState) *pageCopies {
+	if p.pages[state.ID] == nil {
+		first := pageCopy{diskcheck.PageImages{Last: state.LastImage}, state.Page.LSN()}
+		p.pages[state.ID] = &pageCopies{copies: slices.Repeat([]pageCopy{first}, p.view.factor), isHot: p.view.isHot(state.ID)}
 	}
-	return p.pages[id]
+	return p.pages[state.ID]
 }
 
-// askAbout calls one of the user's functions about the nth copy of a page.
-func (p *LocalPolicy) askAbout(policy func(local.PageState) bool, state local.PageState, n int, lastImage wal.LSN) bool {
-	return policy(local.PageState{ID: p.view.copyOf(state.ID, n), Page: state.Page, RedoStart: p.enlarge(state.RedoStart), LastImage: p.enlarge(lastImage)})
-}
-
-// askAboutFollowed is askAbout for the page in the buffer pool.
-func (p *LocalPolicy) askAboutFollowed(policy func(local.PageState) bool, c *pageCopies, state local.PageState) bool {
-	pageLSN := state.Page.LSN()
+// askAbout calls one of the user's functions about the nth copy of a page. It overwrites the page's LSN.
+func (p *LocalPolicy) askAbout(policy func(local.PageState) bool, state local.PageState, n int, pageLSN, lastImage wal.LSN) bool {
 	state.Page.SetLSN(p.enlarge(pageLSN))
-	defer state.Page.SetLSN(pageLSN)
-	return p.askAbout(policy, state, 0, max(state.LastImage, c.hotImage))
+	state.ID, state.RedoStart, state.LastImage = p.view.copyOf(state.ID, n), p.enlarge(state.RedoStart), p.enlarge(lastImage)
+	return policy(state)
 }
 
 // decide returns the answer that the simulation follows.
 func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, state local.PageState) (answer bool) {
-	p.view.ask(func() { answer = p.askAboutFollowed(policy, c, state) })
+	pageLSN := state.Page.LSN()
+	defer state.Page.SetLSN(pageLSN) // the page is that of the buffer pool
+	p.view.call(func() {
+		answer = p.askAbout(policy, state, 0, max(pageLSN, c.hotChange), max(state.LastImage, c.hotImage))
+	})
 
 	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
 	// That is the first after any point from which redo may start, now or later.
@@ -126,160 +126,137 @@ func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, s
 	return answer || isFirstAfter(state.RedoStart) || isFirstAfter(p.began)
 }
 
+// repeat schedules f for the other copies of a page, with the page's present content.
+func (p *LocalPolicy) repeat(state local.PageState, f func(n int, state *local.PageState)) {
+	if p.view.factor == 1 {
+		return
+	}
+	if len(p.spare) == 0 {
+		p.spare = append(p.spare, new(question))
+	}
+	q := p.spare[len(p.spare)-1]
+	p.spare = p.spare[:len(p.spare)-1]
+
+	q.state, q.content = state, *state.Page
+	q.state.Page = &q.content
+	p.view.repeat(state.ID, func(n int) {
+		if f(n, &q.state); n == p.view.factor-1 {
+			p.spare = append(p.spare, q)
+		}
+	})
+}
+
 func (p *LocalPolicy) onChange(state local.PageState) bool {
-	const fewestWaiting = 8
-	c := p.copiesOf(state.ID, state.LastImage)
-	if len(p.waiting) >= 4*fewestWaiting || len(p.waiting) >= fewestWaiting && !p.isWaiting(c) {
-		p.repeatWaiting()
+	p.view.catchUp()
+	c, isHot := p.copiesOf(state), p.view.isHot(state.ID)
+	if c.isHot && !isHot { // its table has grown, so it now stands for N pages
+		c.copies = slices.Repeat(c.copies[:1], p.view.factor)
 	}
 
-	c.isHot, c.asked = p.view.isHot(state.ID), state
-
-	// The N calls about a hot page come in a burst. If the followed one were always the first, it would pay for every miss in a cache.
-	if c.askedEarly = c.isHot && !p.random.Chance(1, uint64(p.view.factor)); c.askedEarly {
-		p.view.forOtherCopies(0, 1, func(int) {
-			if p.askAboutFollowed(p.user.OnChange, c, state) {
-				c.hotImage = max(p.latest, state.RedoStart) + 1
-			}
-		})
-	}
-
-	c.wantsImage, c.pageLSN = p.decide(p.user.OnChange, c, state), state.Page.LSN()
+	p.redoStart, c.isHot, c.asked = state.RedoStart, isHot, state
+	c.wantsImage = p.decide(p.user.OnChange, c, state)
 	return c.wantsImage
 }
 
 func (p *LocalPolicy) onWrite(state local.PageState) bool {
-	c := p.copiesOf(state.ID, state.LastImage)
-	if p.isWaiting(c) {
-		p.repeatWaiting()
-	}
-
-	answer, imageLSN := p.decide(p.user.OnWrite, c, state), max(p.latest, state.RedoStart)+1
+	c := p.copiesOf(state)
+	answer := p.decide(p.user.OnWrite, c, state)
+	addImage := func(n int) { c.copies[n].images = c.copies[n].images.WithImage(max(p.currentLSN(), state.RedoStart+1)) }
 	if answer {
-		c.images[0] = c.images[0].WithImage(imageLSN)
+		addImage(0)
 	}
 
-	content := *state.Page
-	content.SetLSN(p.enlarge(content.LSN()))
-	state.Page = &content
-	p.forOtherCopies(func(n int) {
-		if c.isHot { // it is written no more often than the simulated page
-			c.images[n] = c.images[0]
-		} else if p.askAbout(p.user.OnWrite, state, n, c.images[n].Last) {
-			c.images[n] = c.images[n].WithImage(imageLSN)
-		}
-	})
+	if !c.isHot { // a hot page is written no more often than the simulated one
+		p.repeat(state, func(n int, state *local.PageState) {
+			if p.askAbout(p.user.OnWrite, *state, n, c.copies[n].lsn, c.copies[n].images.Last) {
+				addImage(n)
+			}
+		})
+	}
 	return answer
 }
 
-// Appended notes the images of a record, and keeps its changes for the other copies.
+// Appended notes the images of a record, and repeats its changes for the other copies.
 func (p *LocalPolicy) Appended(m *wal.MTR, end wal.LSN) {
-	p.latest = max(p.latest, end)
 	for block := range m.Blocks() {
 		id, content, flags, hasImage := m.Block(block)
-		if content == nil || id.Rel.HasParts() {
+		if content == nil || id.Rel.HasParts() || m.Rmgr() == wal.RmgrXLOG && m.Info() == wal.InfoFPIForWrite {
 			continue
 		}
 
-		c := p.copiesOf(id, 0)
-		p.waiting = append(p.waiting, change{
-			pageCopies: c, state: c.asked, content: *content, end: end, wasAsked: c.asked.ID == id, isHot: c.isHot, skipsLastCopy: c.askedEarly,
+		p.view.catchUp()
+		c := p.copiesOf(local.PageState{ID: id, Page: content})
+		made := change{
 			isForced:   flags&wal.WillInit != 0 || hasImage && !c.wantsImage,
 			takesImage: flags&(wal.NoImage|wal.Implied) == 0, isHint: m.Rmgr() == wal.RmgrXLOG,
-		})
-		added := &p.waiting[len(p.waiting)-1]
-		added.content.SetLSN(p.enlarge(c.pageLSN))
-		added.applyTo(0, c.wantsImage)
-		c.asked, c.wantsImage = local.PageState{}, false
-	}
-
-	if p.user.OnChange == nil || p.view.factor == 1 || len(p.waiting) > 64 { // onChange has not done it
-		p.repeatWaiting()
-	}
-}
-
-func (c *change) applyTo(n int, wantsImage bool) {
-	if c.isForced || wantsImage && c.takesImage {
-		c.images[n] = c.images[n].WithImage(c.end)
-	} else if !c.isHint {
-		c.images[n] = c.images[n].WithChange(c.end)
-	}
-}
-
-func (p *LocalPolicy) isWaiting(c *pageCopies) bool {
-	for i := range p.waiting { // a change is too large to copy
-		if p.waiting[i].pageCopies == c {
-			return true
 		}
-	}
-	return false
-}
+		made.apply(&c.copies[0], end, c.wantsImage)
 
-// forOtherCopies calls f for each copy that the simulation does not follow, and now and then for one of them twice.
-// The followed calls would otherwise be every Nth, and a policy that counts could act in all of them, or in none.
-func (p *LocalPolicy) forOtherCopies(f func(n int)) {
-	factor := p.view.factor
-	if factor > 1 && p.random.Chance(uint64(min(factor, 32)), 64) {
-		p.view.forOtherCopies(1, 2, f)
-	}
-	p.view.forOtherCopies(1, factor, f)
-}
-
-// repeatWaiting asks the policy about the waiting changes of all other copies.
-func (p *LocalPolicy) repeatWaiting() {
-	if len(p.waiting) == 0 {
-		return
-	}
-
-	p.forOtherCopies(func(n int) {
-		for i := range p.waiting {
-			c := &p.waiting[i]
-			c.state.Page = &c.content
-			if !c.isHot {
-				c.applyTo(n, c.wasAsked && p.askAbout(p.user.OnChange, c.state, n, c.images[n].Last))
-				continue
-			}
-
-			c.images[n] = c.images[0]
-			isDue := c.wasAsked && !(c.skipsLastCopy && n == p.view.factor-1)
-			if isDue && p.askAbout(p.user.OnChange, c.state, 0, max(c.images[0].Last, c.hotImage)) && c.takesImage {
-				c.hotImage = c.end
-			}
+		if c.asked.ID == id {
+			p.repeatChange(c, made)
+		} else {
+			p.view.repeat(id, func(n int) { made.apply(&c.copies[n], end, false) })
 		}
+		p.latest, c.asked, c.wantsImage = max(p.latest, end), local.PageState{}, false
+	}
+}
+
+// repeatChange asks about the other copies of the page that onChange was last asked about.
+// Their changes come a little later, so a checkpoint may have begun by then.
+func (p *LocalPolicy) repeatChange(c *pageCopies, made change) {
+	isHot := c.isHot
+	p.repeat(c.asked, func(n int, state *local.PageState) {
+		state.RedoStart = p.redoStart
+		if !isHot {
+			own := &c.copies[n]
+			made.apply(own, p.currentLSN(), p.askAbout(p.user.OnChange, *state, n, own.lsn, own.images.Last))
+			return
+		}
+
+		own := &c.copies[0]
+		if p.askAbout(p.user.OnChange, *state, 0, max(own.lsn, c.hotChange), max(own.images.Last, c.hotImage)) && made.takesImage {
+			c.hotImage = p.currentLSN()
+		}
+		c.hotChange = p.currentLSN()
 	})
-	p.waiting = p.waiting[:0]
+}
+
+// apply notes a record that ends at an LSN in one copy of a page.
+func (c change) apply(to *pageCopy, end wal.LSN, wantsImage bool) {
+	if c.isForced || wantsImage && c.takesImage {
+		to.images = to.images.WithImage(end)
+	} else if !c.isHint {
+		to.images = to.images.WithChange(end)
+	}
+	to.lsn = end
 }
 
 // Checkpointed is not needed, because the data disk shows the control file.
 func (*LocalPolicy) Checkpointed() {}
 
-// DataDisk counts the unprotected page writes of the whole run, and not only those of its window.
+// DataDisk counts the unprotected page writes of the warm-up and the window. The audit after the
+// final power cut reads every page at once, which is no part of the load that the study is about.
 func (p *LocalPolicy) DataDisk(disk host.Disk) host.Disk {
-	counters := p.view.simulated.Metrics.Counters
+	metrics := p.view.simulated.Metrics
 	return diskcheck.WatchPageWrites(p.view.simulated, p.server, disk, func(control *wal.Control, id page.ID, pageLSN wal.LSN) {
 		c := p.pages[id]
-		if c == nil { // only recovery has changed it
+		if c == nil || metrics.Ended { // without copies, only recovery has changed it
 			return
 		}
 
-		if p.isWaiting(c) {
-			p.repeatWaiting()
-		}
-
-		copies := c.images
-		if c.isHot {
-			copies = copies[:1]
-		}
-		var unprotected uint64
-		for _, images := range copies {
-			if !images.CanRepair(control, pageLSN, p.user.SkipDamaged) {
-				unprotected++
+		atWrite := *control
+		metrics.Counters[setting.UnprotectedWrites] += 0 // a count of 0 is a result too
+		check := func(n int) {
+			if c.copies[n].images.CanRepair(&atWrite, pageLSN, p.user.SkipDamaged) {
+				return
+			}
+			if metrics.Counters[setting.UnprotectedWrites]++; metrics.Counters[setting.UnprotectedWrites] == 1 {
+				metrics.Counters[setting.FirstUnprotected] = uint64(p.view.now().Seconds())
 			}
 		}
 
-		if unprotected > 0 && counters[setting.UnprotectedWrites] == 0 {
-			counters[setting.FirstUnprotected] = uint64((p.view.simulated.World.Now() * p.view.clockFactor).Seconds())
+		if check(0); !c.isHot {
+			p.view.repeat(id, check)
 		}
-		counters[setting.UnprotectedWrites] += unprotected
 	})
 }
