@@ -1,7 +1,6 @@
 package docs_test
 
 import (
-	"cmp"
 	"fmt"
 	"html"
 	"math"
@@ -79,18 +78,6 @@ func TestPublishedCharts(t *testing.T) {
 	} {
 		checkChart(t, name, svg)
 	}
-}
-
-// TestProtectionsChart draws the chart of prototyping.md from the tables of two pages.
-func TestProtectionsChart(t *testing.T) {
-	pages := readPages(t)
-	hasTrials := func(r tableRow) bool { return slices.Contains(r.header, "Crash trials with damage") }
-	var rows []tableRow
-	for _, name := range []string{"full-page-writes.md", "prototyping.md"} {
-		all := tableRows(pages[filepath.Join("docs", name)])
-		rows = append(rows, slices.DeleteFunc(all, func(r tableRow) bool { return !hasTrials(r) })...)
-	}
-	checkChart(t, "protections", protectionsChart(t, rows))
 }
 
 func checkChart(t *testing.T, name, svg string) {
@@ -230,79 +217,6 @@ func barChart(t *testing.T, rows []tableRow) string {
 			d.add(`<rect x="%d" y="%.0f" width="%.0f" height="%d" fill="%s"/>`, left, y, length, barHeight-2, []string{grey, blue}[j])
 			d.label(left+length+6, y+14, "start", ink, strings.TrimPrefix(strings.Fields(r.cells[1+j])[0], "-")+" "+source)
 		}
-	}
-	return d.finish()
-}
-
-// protectionsChart draws WAL volume against recovery time. A protection that a crash trial has
-// damaged has no recovery time, and is drawn in a band above the others.
-func protectionsChart(t *testing.T, rows []tableRow) string {
-	const left, right, bandTop, top, bottom = 60, 610, 64, 112, 400
-	const walStep, recoveryStep, lineHeight, letterWidth = 500, 100, 15, 7.5
-	const red = "#cf222e"
-	text := func(r tableRow, column string) string { return r.cells[slices.Index(r.header, column)] }
-	value := func(r tableRow, column string) float64 {
-		return magnitude(t, strings.ReplaceAll(text(r, column), ",", ""))
-	}
-	isUnsafe := func(r tableRow) bool { return value(r, "Crash trials with damage") > 0 }
-
-	var mostWAL, mostRecovery float64
-	for _, r := range rows {
-		mostWAL = max(mostWAL, walStep*math.Ceil(value(r, "WAL, bytes/txn")/walStep))
-		if !isUnsafe(r) {
-			mostRecovery = max(mostRecovery, recoveryStep*math.Ceil(value(r, "Recovery, s")/recoveryStep))
-		}
-	}
-	x := func(wal float64) float64 { return left + (right-left)*wal/mostWAL }
-	y := func(recovery float64) float64 { return bottom - (bottom-top)*recovery/mostRecovery }
-
-	d := newDrawing("Protections against torn pages: WAL volume and recovery time", bottom+50)
-	d.label(left, 50, "start", blue, "● built in")
-	d.label(left+90, 50, "start", orange, "● an idea")
-	d.label(left+180, 50, "start", red, "✕ unsafe: a power cut damages the database")
-	d.add(`<rect x="%d" y="%d" width="%d" height="32" fill="#ffebe9"/>`, left, bandTop, right-left)
-	for v := 0.0; v <= mostRecovery; v += recoveryStep {
-		d.add(`<path d="M%d %.0fH%d" stroke="#eaeef2"/>`, left, y(v), right)
-		d.label(left-8, y(v)+4, "end", ink, fmt.Sprintf("%.0f s", v))
-	}
-	for v := 0.0; v <= mostWAL; v += walStep {
-		d.label(x(v), bottom+20, "middle", ink, formatNumber(0, v))
-	}
-	d.label((left+right)/2, bottom+40, "middle", ink, "WAL, bytes per transaction")
-
-	// Labels are placed from the top down, and one that would cover another moves below it.
-	type position struct{ x, y float64 }
-	place := func(r tableRow) position {
-		if isUnsafe(r) {
-			return position{x(value(r, "WAL, bytes/txn")), bandTop + 16}
-		}
-		return position{x(value(r, "WAL, bytes/txn")), y(value(r, "Recovery, s"))}
-	}
-	slices.SortStableFunc(rows, func(a, b tableRow) int { return cmp.Compare(place(a).y, place(b).y) })
-
-	type label struct{ left, right, y float64 }
-	var labels []label
-	for _, r := range rows {
-		at, colour, symbol := place(r), blue, "●"
-		if isUnsafe(r) {
-			colour, symbol = red, "✕"
-		} else if r.header[0] == "Idea" && !strings.Contains(r.cells[0], "rarer checkpoints") {
-			colour = orange
-		}
-		d.label(at.x, at.y+4, "middle", colour, symbol)
-
-		width := letterWidth * float64(len(r.cells[0]))
-		anchor, anchorX, box := "start", at.x+10, label{at.x, at.x + width, at.y}
-		if at.x >= (left+right)/2 {
-			anchor, anchorX, box = "end", at.x-10, label{at.x - width, at.x, at.y}
-		}
-		for _, other := range labels {
-			if other.left < box.right && box.left < other.right && box.y < other.y+lineHeight {
-				box.y = other.y + lineHeight
-			}
-		}
-		labels = append(labels, box)
-		d.label(anchorX, box.y+4, anchor, colour, r.cells[0])
 	}
 	return d.finish()
 }

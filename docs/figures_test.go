@@ -180,6 +180,11 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		if o.Text = stdout; !wantsText {
 			require.NoError(t, json.Unmarshal([]byte(stdout), &o.JSON), o.Command)
 		}
+		if i := slices.Index(e.args, "--svg"); i >= 0 {
+			svg, err := os.ReadFile(filepath.Join(dir, e.args[i+1]))
+			require.NoError(t, err)
+			checkChart(t, strings.TrimSuffix(e.args[i+1], ".svg"), string(svg))
+		}
 		outputs = append(outputs, o)
 	}
 	return outputs

@@ -84,8 +84,8 @@ func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 func TestReleasedCalibration(t *testing.T) {
 	testtier.FullOnly(t)
 	inCopyOf(t, "testdata/386a62ad")
-	stdout, _ := expectExit(t, app.ExitClean, "study local/observed --config server.conf --vary rate=31 --duration 2s --seeds 1")
-	require.Contains(t, stdout, "Baseline: with your server's own settings")
+	stdout, _ := expectExit(t, app.ExitClean, "study local/observed --config server.conf --vary rate=31 --duration 2s --seeds 1 --verbose")
+	require.Contains(t, stdout, "Baseline: your server's own settings")
 }
 
 func TestReleasedBundles(t *testing.T) {

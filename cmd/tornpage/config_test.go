@@ -64,7 +64,8 @@ func TestFsyncOffIsPartOfEveryVerdict(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const command = "study local/tpcb --seeds 1 --crashes 1 --set keys=100 --warmup 0s --duration 5ms --set fsync=off --resume journal "
 	text, _ := expectExit(t, app.ExitClean, command+"--csv s.csv --html s.html --benchstat s.txt")
-	require.Contains(t, text, "Risk: with fsync = off, a power cut can corrupt this server")
+	require.Contains(t, text, "unsafe: loses data")
+	require.Contains(t, text, "fsync = off lets a power cut corrupt this server")
 
 	json, _ := expectExit(t, app.ExitClean, command+"--json")
 	for _, output := range []string{json, fileText(t, "s.csv"), fileText(t, "s.html"), fileText(t, "s.txt")} {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"os"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -29,8 +30,11 @@ func TestStudyCommand(t *testing.T) {
 	require.Contains(t, fileText(t, "s.html"), "--vary fpw=on,off")
 
 	journal := fileText(t, "journal")
-	brief, _ := expectExit(t, app.ExitClean, command)
-	require.LessOrEqual(t, strings.Count(brief, "\n"), 24, brief)
+	brief, hint := expectExit(t, app.ExitClean, command)
+	hint = hint[strings.Index(hint, "next:"):]
+	parts := strings.Split(brief, "\n\n")
+	require.Len(t, parts, 3, "the answer, the table and the notes")
+	require.LessOrEqual(t, len(strings.Fields(parts[2]+hint)), 80, brief)
 	require.Contains(t, brief, "Server (* assumed): ")
 	stdout, _ = expectExit(t, app.ExitClean, command+" --verbose")
 	require.Contains(t, stdout, "top wait event")
@@ -42,6 +46,29 @@ func TestStudyCommand(t *testing.T) {
 	stdout, _ = expectExit(t, app.ExitClean, "replay plans/arm2-seed2.plan")
 	require.Contains(t, stdout, "hash equal")
 	require.Contains(t, stdout, study.FormatNumber(result.Arms[1].Points[1].Metrics[study.Throughput])+" txn/s")
+}
+
+func TestStudyOfListedArms(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("a.conf", []byte("max_wal_size = 2GB\nwal_compression = lz4\ndata_checksums = on\n"), 0o644))
+	stdout, _ := expectExit(t, app.ExitClean, "study local/tpcb --arm small:max_wal_size=64MB --arm stock: --arm off:fpw=off --config a.conf --set fpw=on "+
+		"--seeds 1 --set keys=1000 --warmup 0s --duration 20ms --crashes 3 --plans plans --axes wal,throughput --svg s.svg --json")
+	var result study.Result
+	require.NoError(t, json.Unmarshal([]byte(stdout), &result))
+
+	// An arm's settings replace those of the file and of --set, in that arm only.
+	for i, want := range [][]string{{"checkpoint.bytes=32MiB", "fpw=on"}, {"checkpoint.bytes=1072MiB", "fpw=on"}, {"checkpoint.bytes=1072MiB", "fpw=off"}} {
+		for _, setting := range append(want, "wal.compression=lz4") {
+			require.Contains(t, result.Arms[i].Points[0].Plan, setting)
+		}
+	}
+
+	off := result.Arms[2]
+	require.Equal(t, "off", off.Name)
+	require.Equal(t, study.RefusesToStart, off.Verdict.Result)
+	require.Regexp(t, `(?s)WAL against throughput.*>stock<.*>off<.*`+off.Verdict.Text, fileText(t, "s.svg"))
+	stdout, _ = expectExit(t, app.ExitViolation, "replay "+off.Verdict.PlanFile)
+	require.Contains(t, stdout, "REPRODUCED")
 }
 
 func TestStudyRepeatsItsCommandAsTyped(t *testing.T) {
@@ -56,12 +83,19 @@ func TestStudyRepeatsItsCommandAsTyped(t *testing.T) {
 
 func TestStudyRefusals(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--vary fwp=on,off":     `did you mean "fpw"`,
-		"--vary fpw":            "expected KEY=A,B",
-		"--disk-memory 0":       "expected a size",
-		"--clear-cache":         "no scenario",
-		"--set protection=raid": "use fpw, compressed-fpw",
-		"--seeds 0":             "at least 1",
+		"--vary fwp=on,off":                `did you mean "fpw"`,
+		"--arm fpw=off":                    "expected 'NAME: KEY=VALUE ...'",
+		"--arm a:fpw":                      "expected 'NAME: KEY=VALUE ...'",
+		"--arm a: --arm a:fpw=off":         "twice",
+		"--arm a:fpw=on --vary fpw=on,off": "given twice",
+		"--arm a: --arm b:fsync=off":       "cannot differ between arms",
+		"--axes wal":                       "two axes",
+		"--axes wal,recover":               "available: throughput",
+		"--vary fpw":                       "expected KEY=A,B",
+		"--disk-memory 0":                  "expected a size",
+		"--clear-cache":                    "no scenario",
+		"--set protection=raid":            "use fpw, compressed-fpw",
+		"--seeds 0":                        "at least 1",
 		"--set keys=100000000 --duration 1s --disk-memory 64GiB --memory 4GiB": "needs an estimated",
 		"--set keys=100000000 --duration 1s --memory 1GiB":                     "add --estimate",
 		"--set keys=7000000000 --duration 1s":                                  "add --estimate",

@@ -61,6 +61,18 @@ func (e *Engine) autovacuum() {
 	}
 }
 
+// VacuumInsertOnlyTables runs autovacuum now on each table that has new rows and no dead ones.
+func (e *Engine) VacuumInsertOnlyTables() {
+	for _, t := range e.allTables() {
+		if e.failed != nil || t.Counters.Inserted == 0 || t.Counters.Dead > 0 {
+			continue
+		}
+		if _, err := t.AutoVacuum(); err != nil && !errors.Is(err, table.ErrVacuumCancelled) && e.failed == nil {
+			e.autoFailed(t.Def().Name, err)
+		}
+	}
+}
+
 // autoAnalyze runs ANALYZE on the tables that have changed enough.
 func (e *Engine) autoAnalyze() {
 	for _, t := range e.allTables() {

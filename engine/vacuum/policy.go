@@ -56,6 +56,8 @@ type Policy struct {
 	// negative: inserts alone are no reason.
 	InsertThreshold int64
 	InsertPercent   int64
+	// SkipInsertOnly leaves the tables without dead versions to whoever calls Engine.VacuumInsertOnlyTables.
+	SkipInsertOnly bool
 
 	// AnalyzePages is the size of an automatic ANALYZE's sample, which is 30,000 pages
 	// in PostgreSQL; 0: there is no ANALYZE.
@@ -72,7 +74,7 @@ func (p Policy) Due(c Counters) bool {
 	if c.Dead > dead {
 		return true
 	}
-	if p.InsertThreshold < 0 {
+	if p.InsertThreshold < 0 || p.SkipInsertOnly && c.Dead == 0 {
 		return false
 	}
 	return c.Inserted > uint64(orDefault(p.InsertThreshold, 1000))+share(c.Live, p.InsertPercent)

@@ -164,7 +164,7 @@ func (r *Result) bestArm() (best *Arm) {
 // losesMoreThan reports whether power cuts did harm to the arm that the server does not accept today.
 func (a *Arm) losesMoreThan(current *Arm) bool {
 	acceptsRollbacks := current.commitsAsynchronously()
-	return slices.ContainsFunc(a.powerCuts(), func(t Trial) bool {
+	return slices.ContainsFunc(a.crashes(), func(t Trial) bool {
 		return t.Outcome.harms() && (t.Outcome != RolledBack || !acceptsRollbacks)
 	})
 }

@@ -112,7 +112,7 @@ func TestFailedRecoveryIsNoGain(t *testing.T) {
 		r.Arms[1].Points = []*Point{{Trial: Trial{Outcome: outcome}, Metrics: map[string]float64{Recovery: 500}}}
 		r.summarize()
 
-		assert.Equal(t, want, r.briefCell(r.Arms[1], Metric{Key: Recovery, Unit: "ms"}))
+		assert.Equal(t, want, briefCell(r, r.Arms[1], Metric{Key: Recovery, Unit: "ms"}))
 		assert.Equal(t, outcome == Repaired, strings.Contains(r.Summary[0], "lowers recovery"), r.Summary[0])
 	}
 }

@@ -120,7 +120,7 @@ func (s Study) nameLevels(arm []int, skip int) string {
 	var words []string
 	for i, l := range s.levelsOf(arm) {
 		if i != skip {
-			words = append(words, s.Factors[i].Name+"="+l.Label)
+			words = append(words, s.Factors[i].nameLevel(l.Label))
 		}
 	}
 	return strings.Join(words, " ")

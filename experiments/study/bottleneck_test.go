@@ -78,7 +78,7 @@ func TestCrashTrialsAimAtPageWrites(t *testing.T) {
 	largeSectors := runOnce(t, brief+"design=local fpw=off disk.sector=8192", 6)
 	require.NotEmpty(t, largeSectors.Arms[0].Risk.Failures)
 	require.False(t, largeSectors.Failed(), "the torn page explains the damage")
-	require.Contains(t, strings.Join(largeSectors.Summary, "\n"), "of 6 kills during a page write left a database")
+	require.Contains(t, strings.Join(largeSectors.Summary, "\n"), "of 7 crashes left the database unable to start or read, by a kill during a page write")
 }
 
 func TestBottleneckNamesTheIngestLimit(t *testing.T) {
@@ -96,6 +96,6 @@ func TestBottleneckNamesTheIngestLimit(t *testing.T) {
 
 func TestUnprotectedStandbyIsUnsafe(t *testing.T) {
 	const pair = "design=streaming warmup=20ms duration=50ms protection=double-write disk.standby.sector=8KiB "
-	require.Contains(t, strings.Join(runOnce(t, pair+"standby.protection=none", study.NoCrashes).Summary, "\n"), "Risk: unsafe")
+	require.Equal(t, study.RefusesToStart, runOnce(t, pair+"standby.protection=none", study.NoCrashes).Arms[0].Verdict.Result)
 	require.NotContains(t, strings.Join(runOnce(t, pair, study.NoCrashes).Summary, "\n"), "unsafe")
 }

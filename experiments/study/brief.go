@@ -2,6 +2,7 @@ package study
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,173 +13,144 @@ import (
 	"tornpage/internal/format"
 )
 
-// Brief is the short form of a result. Its parts are printed with a blank line
-// between them, and their paragraphs are folded already.
+// Brief is the short form of a result.
 type Brief struct {
-	Setup, Answer []string
-	Table         compare.Table
+	Answer string // one sentence
+	Table  compare.Table
+	Notes  []string
 }
 
-// Brief returns the server, the answer, the risk, the known errors and a table of all arms.
-// None of those is cut. If they take fewer than so many lines of a width, further sentences of the summary follow.
-func (r *Result) Brief(lines, width int) Brief {
-	const blankLines, mostComparisons = 2, 3
-	fold := func(paragraphs ...[]string) (folded []string) {
-		for _, p := range withoutEmpty(paragraphs...) {
-			folded = append(folded, format.Wrap("", "", p, width))
-		}
-		return folded
-	}
-	height := func(paragraphs []string) int {
-		return len(paragraphs) + strings.Count(strings.Join(paragraphs, ""), "\n")
-	}
-
-	b := Brief{Setup: fold([]string{r.title(), r.DescribeServer(), r.scaling()}), Table: r.briefTable(width)}
-	room := lines - blankLines - height(b.Setup) - 1 // the table's header
-	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.assumedInputs(), r.accuracy()}
-	if r.Baseline == nil {
-		knownError = append(knownError, strings.TrimSpace(r.validation(validated.All())+" "+r.extremeErrors(validated.All())))
-	}
-
-	knownError = append(knownError, r.partialCycles())
-	room -= len(b.Table.Rows)
-
-	var speed []string
-	if !r.withholds(Throughput) {
-		speed = fold([]string{r.bottlenecks(), r.checkpointDip()})
-		if r.hasGrowingLag() {
-			speed = append(speed, fold(r.lagSentences())...)
+// Brief returns the answer, a table of all arms that tries to fit a width, and the most important notes that fit in so many words.
+func (r *Result) Brief(words, width int) Brief {
+	b := Brief{Answer: r.answer(), Table: r.briefTable(width)}
+	for _, note := range r.briefNotes() {
+		if n := len(strings.Fields(note)); n <= words && note != b.Answer {
+			b.Notes, words = append(b.Notes, note), words-n
 		}
 	}
-
-	headline := withoutEmpty(r.headline())
-	head, tail := fold(headline, r.reservations()), fold(r.risks(), r.safetyWarnings(), r.advice(), knownError)
-	if height(head)+height(speed)+height(tail) > room {
-		tail = fold(r.worstRisks(), r.safetyWarnings(), r.advice(), knownError)
-		if len(headline) > mostComparisons { // the leaders stand in for them, and the table has each arm's cost
-			head = fold([]string{r.answer(), r.rangesSentence()}, r.reservations())
-		}
-	}
-	head = append(head, speed...)
-	room -= height(head) + height(tail)
-
-	var notes []string
-	for _, note := range fold(r.qualifications()) {
-		if h := height([]string{note}); h <= room {
-			notes, room = append(notes, note), room-h
-		}
-	}
-	b.Answer = slices.Concat(head, tail, notes)
 	return b
 }
 
-// safetyWarnings are the sentences about safety besides the risk. A brief has them all, however little room there is.
-func (r *Result) safetyWarnings() []string {
-	return withoutEmpty(r.safetyConditions(), []string{r.restoreLoss(), r.rewindCost(), r.prototypeAdvice()}, r.designNotes(r.armsWhere((*Arm).outside)))
-}
-
-// qualifications are the sentences of the summary that a brief has only if they fit, the most important first.
-func (r *Result) qualifications() []string {
-	var lag []string
-	if !r.withholds(Throughput) && !r.hasGrowingLag() {
+// briefNotes returns the notes in order of importance: damage, what would make the table mislead, the server and the known error.
+func (r *Result) briefNotes() []string {
+	var premises, untested, lag []string
+	switch {
+	case r.isUnreliable():
+		premises = r.headline()
+	case r.Baseline != nil && !r.predictsSpeed():
+		premises = []string{r.speedWithheld()}
+	case r.hasRange() && !r.fixedRate:
+		premises = r.ranges()
+	}
+	if r.study.Crashes > 0 {
+		untested = r.evidence(NotTested)
+	}
+	if !r.withholds(Throughput) && r.hasGrowingLag() {
 		lag = r.lagSentences()
 	}
-	return withoutEmpty([]string{r.cliffSentence(), r.hintBitBurst(), r.missedDistances(), r.distortedImages()}, lag, []string{r.backupCost(), r.rewindNeedsHints(), r.unestimatedCosts()},
-		r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes()})
+
+	if r.Estimate != nil {
+		premises = append(premises, "These figures are estimates from a model, whose error at this size is unknown.")
+	}
+
+	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.assumedInputs(), r.accuracy()}
+	if r.Baseline == nil {
+		_, nearest := r.validation(validated.All())
+		knownError = append(knownError, nearest)
+	}
+	return withoutEmpty(r.evidence(LosesData, RefusesToStart), premises, r.movedAnswers(), r.reservations(), lag, r.safetyConditions(), []string{r.restoreLoss(), r.briefServer()},
+		[]string{strings.Join(r.advice(), " ")}, untested, []string{r.partialCycles(), r.prototypeAdvice()}, knownError, r.designNotes(r.armsWhere((*Arm).outside)),
+		[]string{r.rangesSentence(), r.failoverSentence(), r.rewindCost(), r.cliffSentence(), r.hintBitBurst(), r.distortedImages()})
 }
 
-// briefTable has a line for each arm, with its speed, its WAL volume and as many other figures as fit.
+// briefServer names the properties of the server that move the figures most.
+func (r *Result) briefServer() string {
+	names := []string{"data", "tables", "page_cache", "cores", "clients"}
+	if !r.plan.Steady { // the state after the load still matters
+		names = append(names, "vacuum")
+	}
+
+	text := describeFacts(slices.DeleteFunc(slices.Clone(r.Server), func(f Fact) bool { return !slices.Contains(names, f.Name) }))
+	if r.plan.Scale > 1 {
+		text += fmt.Sprintf("; scaled down %.0f-fold", r.plan.Scale)
+	}
+	return text + "."
+}
+
+// briefTable has a row for each arm, with its speed, its WAL volume, as many other figures as fit, and its verdict.
 func (r *Result) briefTable(width int) compare.Table {
 	t := r.newTable("")
 	if len(t.Header) == 0 {
 		t = compare.Table{Header: []string{"scenario"}, Rows: [][]string{{r.Arms[0].run.Scenario.Name}}}
 	}
-	fits := func() bool {
-		const gap = 2
-		total := -gap
-		for column, header := range t.Header {
-			widest := format.Columns(header)
-			for _, row := range t.Rows {
-				widest = max(widest, format.Columns(row[column]))
-			}
-			total += gap + widest
-		}
-		return total <= width
+	required := []Metric{throughputMetrics[0], costMetrics[0]}
+	shown := map[string]bool{Throughput: r.fixedRate}
+	if r.fixedRate && len(r.fullLoad) > 0 && !r.withholds(Throughput) {
+		r.addColumn(&t, "headroom", r.headroomCell)
 	}
-	required := true
-	add := func(header string, cell func(*Arm) string) {
-		if r.addColumn(&t, header, cell); required || fits() {
-			return
-		}
-		t.Right, t.Header = t.Right[:len(t.Right)-1], t.Header[:len(t.Header)-1]
-		for i, row := range t.Rows {
-			t.Rows[i] = row[:len(row)-1]
-		}
-	}
-	addMetrics := func(metrics ...Metric) {
-		for _, m := range r.measured(metrics) {
-			if !slices.Contains(t.Header[len(r.study.Factors):], m.Name) {
-				add(m.Name, func(a *Arm) string { return r.briefCell(a, m) })
+
+	const gap = 2
+	verdict := func(a *Arm) string { return a.Verdict.Text }
+	columnWidth := func(header string, cell func(*Arm) string) (widest int) {
+		for _, a := range r.Arms {
+			for line := range strings.SplitSeq(header+"\n"+cell(a), "\n") {
+				widest = max(widest, format.Columns(line))
 			}
+		}
+		return gap + widest
+	}
+	room := width + gap - columnWidth("verdict", verdict)
+	for i, header := range t.Header {
+		room -= columnWidth(header, func(a *Arm) string { return t.Rows[slices.Index(r.Arms, a)][i] })
+	}
+
+	// The figures that differ most may be the whole gain or price of an arm.
+	axes, _ := r.axes()
+	if len(r.Arms) > 2 { // the table then has the figures of the chart
+		required = append(required, axes...)
+	}
+	pairs := r.pairWithFirst(r.Arms[1:])
+	var moved []Metric
+	for _, e := range largestCostFirst(onePerQuantity(r.largestEffects(r.secondaryMetrics(pairs), pairs))) {
+		moved = append(moved, e.Metric)
+	}
+
+	for i, m := range slices.Concat(required, axes, []Metric{costMetrics[4]}, r.ownMetrics(), moved, []Metric{latencyMetrics[2], dataWrites}) {
+		header, cell := r.briefColumn(m)
+		hasCells := r.shows(m) || m.Key == Recovery && slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.failedRecovery() != "" })
+		if needed := columnWidth(header, cell); !shown[m.Key] && hasCells && (i < len(required) || needed <= room) {
+			r.addColumn(&t, header, cell)
+			shown[m.Key], room = true, room-needed
 		}
 	}
 
-	if !r.fixedRate {
-		addMetrics(throughputMetrics[0])
-	} else if len(r.fullLoad) > 0 && !r.withholds(Throughput) {
-		add("headroom", r.headroomCell)
-	}
-	addMetrics(costMetrics[0])
-
-	required = false
-	hasCost := func(a *Arm) bool { return r.describeLargestCost(a) != "-" }
-	if len(r.Arms) > 2 && slices.ContainsFunc(r.Arms, hasCost) {
-		add("largest cost", r.describeLargestCost)
-	}
-	addMetrics(slices.Concat(r.ownMetrics(), r.mostMovedMetric(), []Metric{latencyMetrics[2], costMetrics[4], dataWrites})...)
+	r.addColumn(&t, "verdict", verdict)
+	t.Right = t.Right[:len(t.Right)-1]
 	return t
 }
 
-// mostMovedMetric returns the secondary metric in which some arm differs most from the first, if there is one.
-func (r *Result) mostMovedMetric() []Metric {
-	pairs := r.pairWithFirst(r.Arms[1:])
-	if effects := r.largestEffects(r.secondaryMetrics(pairs), pairs); len(effects) > 0 {
-		return []Metric{effects[0].Metric}
+// briefColumn returns the header and the cells of a metric. A cell has the change from the first arm if that is detectable.
+func (r *Result) briefColumn(m Metric) (header string, cell func(*Arm) string) {
+	header, cellUnit := r.columnHeader(m)
+	return header, func(a *Arm) string {
+		if text := a.inPlaceOfFigure(m.Key); text != "" {
+			return text
+		}
+
+		text := strings.TrimSpace(formatQuantity(a.Metrics[m.Key].Estimate, cellUnit) + " " + r.describeChange(a, m.Key))
+		if seeds := a.fewerSeeds(m.Key); seeds != "" {
+			text += "\n" + seeds
+		}
+		return text
 	}
-	return nil
 }
 
-// briefCell prints a figure, and its change from the first arm if that is detectable.
-func (r *Result) briefCell(a *Arm, m Metric) string {
-	s := a.Metrics[m.Key]
-	switch {
-	case a.Withheld[m.Key] != "":
-		return "withheld"
-	case m.Key == Recovery && (a.failedRecovery() != "" || s.N == 0 && len(a.Points) > 0):
-		return cmp.Or(a.failedRecovery(), "refused")
-	case s.N == 0:
-		return "-"
-	case a.isUnbounded(m.Key):
-		return "unbounded"
-	case a.cliffCell(m.Key) != "":
-		return a.cliffCell(m.Key)
+// describeChange prints an arm's change from the first, or "" if none is detectable.
+func (r *Result) describeChange(a *Arm, key string) (text string) {
+	if change := a.Metrics[key].Change; change != nil && a.differs(r.Arms[0], key) {
+		text = formatChange(*change)
 	}
-
-	first := r.Arms[0]
-	differsSlightly := func(a *Arm) bool {
-		return a.differs(first, m.Key) && withinFactor(a.Metrics[m.Key].Median, first.Metrics[m.Key].Median, smallChange)
-	}
-	if slices.ContainsFunc(r.Arms, differsSlightly) {
-		s.Estimate = stats.Estimate{Median: s.Median}
-	}
-
-	text := strings.NewReplacer(" txn/s", "/s", "bytes/txn", "B/txn").Replace(formatQuantity(s.Estimate, m.Unit))
-	if ranged := r.rangeOfChange(a, m.Key); ranged != "" {
-		text += " " + ranged
-	} else if s.Change != nil && a.differs(r.Arms[0], m.Key) {
-		text += " " + formatChange(*s.Change)
-	}
-	return text
+	return cmp.Or(r.rangeOfChange(a, key), text)
 }
 
 // formatChange prints a change in percent or, if it is very large, as a factor.
@@ -189,21 +161,27 @@ func formatChange(change stats.Estimate) string {
 	return withSign(change.Median, formatPercent(change))
 }
 
-// describeLargestCost names the metric in which an arm is furthest behind the first, unless it can lose data.
+// describeLargestCost names the metric in which an arm is furthest behind the first, or returns "".
 func (r *Result) describeLargestCost(a *Arm) string {
-	if a.harm() != "" || a.isUnprotected() {
-		return "data loss"
-	}
-
 	pairs := [][2]*Arm{{a, r.Arms[0]}}
 	effects := r.largestEffects(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)), pairs)
 	for _, isCost := range []func(effect) bool{r.isRealCost, effect.isCost} {
 		if i := slices.IndexFunc(effects, isCost); i >= 0 {
-			return effects[i].Name + " " + cmp.Or(r.rangeOfChange(a, effects[i].Key), formatChange(effects[i].highest))
+			return effects[i].Name + " " + r.describeChange(a, effects[i].Key) + inFewerSeeds(effects[i].Key, a, r.Arms[0])
 		}
 	}
 	if costs := r.newCosts(r.secondaryMetrics(pairs), pairs); len(costs) > 0 {
-		return costs[0].Name + " " + r.briefCell(a, costs[0].Metric)
+		return costs[0].Name + " " + formatQuantity(a.Metrics[costs[0].Key].Estimate, costs[0].Unit)
 	}
-	return "-"
+	return ""
+}
+
+// inFewerSeeds returns what follows a change in a sentence, if one of its arms lacks the figure in some seeds.
+func inFewerSeeds(key string, arms ...*Arm) string {
+	for _, a := range arms {
+		if seeds := a.fewerSeeds(key); seeds != "" {
+			return " in " + seeds
+		}
+	}
+	return ""
 }

@@ -99,7 +99,7 @@ func (r *Result) peaks(factor int) string {
 			continue
 		}
 		phrase := fmt.Sprintf("at %s=%s with %s txn/s, and is %s lower at %[1]s=%[5]s", f.Name, peak.Settings[f.Name],
-			formatMedian(peak.Metrics[Throughput].Estimate), formatPercent(fall.lowest), last.Settings[f.Name])
+			formatSingle(peak.Metrics[Throughput].Median), formatPercent(fall.lowest), last.Settings[f.Name])
 		if others != "" {
 			phrase += " (" + others + ")"
 		}
@@ -147,7 +147,7 @@ func (r *Result) change(factor, level int) string {
 	if effects == "" {
 		return ""
 	}
-	return fmt.Sprintf("Compared with %s=%s, %[1]s=%[3]s %s.", f.Name, f.Levels[0].Label, f.Levels[level].Label, effects)
+	return fmt.Sprintf("Compared with %s, %s %s.", f.nameLevel(f.Levels[0].Label), f.nameLevel(f.Levels[level].Label), effects)
 }
 
 // secondaryMetrics returns the metrics besides throughput and WAL volume in which pairs of arms can be compared.
@@ -282,13 +282,12 @@ type effect struct {
 func newEffect(m Metric, pairs [][2]*Arm) effect {
 	e := effect{Metric: m, pairs: pairs}
 	for i, p := range pairs {
-		own, others := p[0].paired(p[1], m.Key)
+		own, _ := p[0].paired(p[1], m.Key)
 		e.compared = e.compared || len(own) > 0
 
 		var change stats.Estimate
 		if p[0].differs(p[1], m.Key) {
-			// This is the estimator of the tables: the median of the changes seed by seed.
-			change = stats.PercentChange(own, others)
+			change = p[0].changeFrom(p[1], m.Key)
 			if change.N == 0 {
 				change.Median = math.Inf(1)
 			}
@@ -343,9 +342,8 @@ func (a *Arm) differs(other *Arm, key string) bool {
 		return false
 	}
 
-	own, others := a.paired(other, key)
-	d := stats.Difference(own, others)
-	if change := stats.PercentChange(own, others); change.N > 0 {
+	d := stats.Difference(a.paired(other, key))
+	if change := a.changeFrom(other, key); change.N > 0 {
 		least := max(leastChange, countingError(key, a, other))
 		if change.N == 1 && a.estimate == nil {
 			least = max(least, leastChangeOfOneSeed)
@@ -409,12 +407,7 @@ func (e effect) String() string {
 	switch {
 	case len(e.pairs) == 1:
 		from, to := e.pairs[0][1].Metrics[e.Key], e.pairs[0][0].Metrics[e.Key]
-
-		// The median of the changes seed by seed need not be the change of the medians.
-		if change := e.highest.Median; math.Abs(100*(to.Median/from.Median-1)-change) > max(0.5, math.Abs(change)/20) {
-			return fmt.Sprintf("%s %s by %s seed by seed (medians %s)", verb, e.Name, most, formatFromTo(from.Estimate, to.Estimate, e.Unit))
-		}
-		return fmt.Sprintf("%s %s by %s (%s)", verb, e.Name, most, formatFromTo(from.Estimate, to.Estimate, e.Unit))
+		return fmt.Sprintf("%s %s by %s%s (%s)", verb, e.Name, most, inFewerSeeds(e.Key, e.pairs[0][:]...), formatFromTo(from.Estimate, to.Estimate, e.Unit))
 	case least == most:
 		return fmt.Sprintf("%s %s by %s", verb, e.Name, most)
 	case least == "0%":

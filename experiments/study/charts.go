@@ -42,12 +42,6 @@ func (r *Result) armCharts(differingOnly bool) (charts []compare.Chart) {
 			charts = append(charts, r.Chart(m))
 		}
 	}
-	for _, o := range []Outcome{Refused, Corrupt} {
-		differs := func(a *Arm) bool { return a.Risk.percent(o).Median != r.Arms[0].Risk.percent(o).Median }
-		if r.study.Crashes > 0 && (!differingOnly || slices.ContainsFunc(r.Arms, differs)) {
-			charts = append(charts, r.riskChart(o))
-		}
-	}
 	return charts
 }
 
@@ -86,11 +80,6 @@ func (r *Result) Chart(m Metric) compare.Chart {
 	const widestLinearRange = 50
 	c.LogY = len(values) > 0 && slices.Min(values) > 0 && slices.Max(values) > widestLinearRange*slices.Min(values)
 	return c
-}
-
-// riskChart plots how often each arm's power cuts had an outcome.
-func (r *Result) riskChart(o Outcome) compare.Chart {
-	return r.armChart("Small stress trials that ended "+o.label(), "% of crash trials", func(a *Arm) stats.Estimate { return a.Risk.percent(o) })
 }
 
 // isQuantity reports whether a setting's value is a number, size or time.

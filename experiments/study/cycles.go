@@ -192,8 +192,7 @@ func (r *Result) scaling() string {
 		}
 		clauses = append(clauses, "page images were extrapolated from a part of the checkpoint cycle"+where)
 	}
-	clauses = append(clauses, r.tailSources()...)
-	clauses = append(clauses, r.layerSources()...)
+	clauses = append(clauses, r.sourceNotes()...)
 	if len(clauses) == 0 {
 		return ""
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/study/internal/describe"
 )
 
 func TestTrialsLeaveOutProductionHardware(t *testing.T) {
@@ -37,7 +36,7 @@ func TestStudiesAssumeTheRealSystemsDefaults(t *testing.T) {
 
 		arm := r.Arms[0]
 		require.Equal(t, c.want, arm.run.Value(c.key), c.settings)
-		require.Empty(t, weakenedSafeguards([]describe.Server{arm.server}), "%s: an assumption asks for no crash trials", c.settings)
+		require.False(t, weakensSafeguard(arm.server), "%s: an assumption asks for no crash trials", c.settings)
 	}
 }
 

@@ -34,11 +34,8 @@
 //     through stages 2 and 3 with one seed, and end with their window. If one moves the answer,
 //     ranges.go makes it a range or adds a sentence. So do the bounds of the page images, which need no run.
 //
-// unsettled.go withholds the figures of an arm that did not cover whole cycles of its design. tail.go takes p99 latency
-// at a fixed rate from a larger size, and gives a range for one that lies on a cliff.
-//
-// limits.go tests a user's design for limits that the small server does not reach. layers.go takes the figures that depend on
-// lake's flushes and compactions from a run of whole cycles.
+// unsettled.go withholds the figures of an arm that did not cover whole cycles of its design. further.go lists every
+// further run, with the figures that it supplies or withholds. verdict.go judges each arm's safety from all of its runs.
 //
 // Result.Table finally prints Arm.Metrics. The folder testdata/pinned has the plans and results of twelve studies.
 //
@@ -47,8 +44,8 @@
 //
 // # Differences and intervals
 //
-// A difference between two arms is the median of their differences seed by seed. It is reported if it
-// is at least 2% and its interval excludes zero. With one seed it must be at least 10%, or 50% for a p99
+// A change between two arms is that of their medians, with the interval of the changes seed by seed. It is reported
+// if it is at least 2% and its interval excludes zero. With one seed it must be at least 10%, or 50% for a p99
 // latency. Arms that keep up with the same rate never differ in throughput.
 //
 // Intervals are Student's t, widened for the median. They assume roughly normal variation between seeds,
@@ -94,8 +91,6 @@
 // These settings enable crash trials by default: fpw=off, fpw.toggle, checksums=off,
 // zero-damaged=on, trust-cache=on, standby.sync=off, ndb.replicas=1 and a quorum.scheme
 // other than 4/6. A count of zero is printed with the upper end of its exact 95% interval.
-// The last column of the risk table counts the power cuts that end the measured runs, which
-// are scaled down like the figures.
 //
 // A study of a user's own design also has trials by default. A trial has the arm's settings, but the
 // small sizes and frequent checkpoints of a hunt, and none of the study's faults. Every server loses power
@@ -199,6 +194,7 @@
 //     KEY_diff.
 //   - --benchstat FILE: One line per run, for benchstat -col /fpw FILE.
 //   - --json: server, summary, ranges, withheld, runs, risk_voided_by, arms[].scale,
+//     arms[].verdict.{result,text,crashes,evidence,plan,plan_file},
 //     arms[].settings, arms[].bottleneck, arms[].busiest_resource,
 //     arms[].lock_wait_share, arms[].whole_checkpoint_cycles, arms[].withheld, arms[].p99_ranges,
 //     arms[].metrics.KEY.{median,low,high,n,difference,change_percent}, arms[].crashes,
@@ -210,8 +206,7 @@
 // disk_space_bytes and recovery_ms; metrics.go has the rest. A metric that a run cannot have, such as page-read
 // latency without a buffer pool miss, is left out.
 //
-// In the text tables, +438% [+130,+1,200] gives the bounds of an interval that is far from
-// symmetric, and (n=2) means that only two seeds have the figure.
+// In the text tables, +438% [+130,+1,200] gives the bounds of an interval that is far from symmetric.
 //
 // # Limits
 //

@@ -58,8 +58,8 @@ func (a *Arm) commitsAsynchronously() bool {
 	return scenario.ReadCommitLevel(scenario.NewValues(a.run.Plan, nil)) == scenario.CommitAsync
 }
 
-// failovers describes what a promotion of the standby did to each group of arms, or would do.
-func (r *Result) failovers() []string {
+// failoverSentence describes what a promotion of the standby did to each group of arms, or would do.
+func (r *Result) failoverSentence() string {
 	kind := func(a *Arm) string {
 		switch {
 		case a.Metrics[Promotions].N > 0:
@@ -70,7 +70,7 @@ func (r *Result) failovers() []string {
 		return ""
 	}
 
-	return r.describeGroups(kind, func(arms []*Arm) string {
+	phrases := r.describeGroups(kind, func(arms []*Arm) string {
 		commits := func(key string) (counts []float64) {
 			for _, a := range arms {
 				counts = append(counts, math.Round(a.Metrics[key].Median))
@@ -91,14 +91,8 @@ func (r *Result) failovers() []string {
 		}
 		return "the standby was promoted, and had every acknowledged commit"
 	})
-}
-
-// voidVerdict is the sentence that comes before every statement on risk if the real server
-// has a setting under which none of them holds. It is "" otherwise.
-func (r *Result) voidVerdict() string {
-	if len(r.VoidedBy) == 0 {
+	if len(phrases) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("with %s, a power cut can corrupt this server in every arm. All other results hold only without that",
-		strings.Join(r.VoidedBy, " and "))
+	return format.Capitalize(strings.Join(phrases, "; ")) + "."
 }

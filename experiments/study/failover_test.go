@@ -24,7 +24,7 @@ func TestSynchronousStandbyTakesOver(t *testing.T) {
 	for _, fault := range []string{"at 300ms for 50ms power-off db-m", "at 300ms disk db-m/data lose"} {
 		arm, summary := studyFailover(t, "workload=tpcb", fault)
 		require.Equal(t, 1.0, arm.Metrics[study.Promotions].Median, fault)
-		require.Contains(t, summary, "Risk: the standby was promoted, and had every acknowledged commit.")
+		require.Contains(t, summary, "The standby was promoted, and had every acknowledged commit.")
 	}
 }
 
@@ -35,12 +35,13 @@ func TestAsynchronousStandbyLosesCommits(t *testing.T) {
 		require.InDelta(t, 55, arm.Metrics[study.LostCommits].Median, 25, "the commits of 110 ms")
 		require.Equal(t, study.RolledBack, arm.Points[0].Outcome)
 		require.Greater(t, arm.Metrics[study.Throughput].Median, 200.0, "the first writer committed only 150")
-		require.Contains(t, summary, "the standby was promoted, and lacked ")
+		require.Contains(t, summary, "The standby was promoted, and lacked ")
 	}
 
 	arm, summary := studyFailover(t, "workload=tpcb standby.sync=off")
 	require.InDelta(t, 5, arm.Metrics[study.FailoverLoss].Median, 3, "the commits of the 10 ms on the link")
-	require.Contains(t, summary, "Risk: a failover loses the acknowledged commits that the standby has not received")
+	require.Contains(t, summary, "A failover loses the acknowledged commits that the standby has not received")
+	require.Equal(t, study.LosesData, arm.Verdict.Result)
 }
 
 func TestStallIsNotAveragedAway(t *testing.T) {

@@ -24,60 +24,66 @@ const layerUploads = "layer_upload_bytes" + perTxn
 // layerVolumes are the keys of the metrics that include the writing and reading of layer files.
 var layerVolumes = []string{DiskBytes, DeviceBytes, NetworkBytes, Messages, layerUploads, "disk_read_bytes_per_txn", "syncs_per_txn"}
 
-// measureLayerCycles gives an arm of lake its run of whole layer cycles. own is the arm's point with the first seed.
-func (q *queue) measureLayerCycles(ctx context.Context, a *Arm, own Point) error {
-	if !a.run.Has("lake.flush") || own.Metrics[WALBytes] == 0 {
-		return nil
-	}
+func (a *Arm) hasLayers() bool { return a.run.Has("lake.flush") }
 
-	run, isAffordable := a.run.ForLayerCycles(own.Metrics[WALBytes])
-	run = run.WithFullSizePolicy()
-	run.Plan.Seed = own.Seed
-	layers := &Arm{Scale: run.Scale, run: run}
+func planLayerCycles(d *description) []alternatives.Alternative {
+	return d.planForArms(alternatives.LayerCycles, "whole cycles of the pageservers", (*Arm).hasLayers)
+}
+
+// runLayerCycles measures whole layer cycles for an arm of lake, unless they are too long.
+func (q *queue) runLayerCycles(ctx context.Context, t task) error {
+	a, own, err := q.firstPoint(ctx, t)
+	if err != nil || !a.hasLayers() || own.Metrics[WALBytes] == 0 {
+		return err
+	}
 
 	// A window of the user's that ends before the first flush is a quick look, which a long run would defeat.
 	isQuickLook := a.server.HasOwnDuration() && own.Metrics[layerUploads] == 0
-	if isAffordable && !isQuickLook && !a.run.HasFaults() {
-		point, err := q.points.once(q.Journal, "layers "+run.Plan.String(), func() (Point, error) {
-			probe := bench.Probe{CycleMark: "pageserver.image-layer", MarksPerCycle: uint64(run.Size("lake.shards"))}
-			usage, err := runner.Probe(probe, run.Scenario, run.Plan, q.simulatorOptions(ctx))
-			if errors.As(err, new(bench.RunFailure)) || err == nil && usage.Unsettled != "" {
-				return Point{}, ctx.Err()
-			} else if err != nil {
-				return Point{}, cmp.Or(ctx.Err(), err)
-			}
-			return windowPoint(Trial{Seed: own.Seed}, &usage.Measurement, nil), nil
-		})
-		if err != nil {
-			return fmt.Errorf("measuring whole cycles of the pageservers: %w", err)
-		}
-		if point.Metrics != nil {
-			point.Metrics = figures.ForServer(run, point.figures(), a.server.Load).Metrics
-			layers.Points = []*Point{&point}
-		}
+	run, isAffordable := a.run.ForLayerCycles(own.Metrics[WALBytes])
+	if !isAffordable || isQuickLook || a.run.HasFaults() {
+		return nil
 	}
 
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	a.layers = layers
+	run = run.WithFullSizePolicy()
+	run.Plan.Seed = own.Seed
+	point, err := q.points.once(q.Journal, "layers "+run.Plan.String(), func() (Point, error) {
+		probe := bench.Probe{CycleMark: "pageserver.image-layer", MarksPerCycle: uint64(run.Size("lake.shards"))}
+		usage, err := runner.Probe(probe, run.Scenario, run.Plan, q.simulatorOptions(ctx))
+		if errors.As(err, new(bench.RunFailure)) || err == nil && usage.Unsettled != "" {
+			return Point{}, ctx.Err()
+		} else if err != nil {
+			return Point{}, cmp.Or(ctx.Err(), err)
+		}
+		return windowPoint(Trial{Seed: own.Seed}, &usage.Measurement, nil), nil
+	})
+	if err != nil || point.Metrics == nil {
+		return err
+	}
+
+	layers := t.batch.arms[t.arm]
+	layers.run, layers.Scale, point.Metrics = run, run.Scale, figures.ForServer(run, point.figures(), a.server.Load).Metrics
+	q.addPoints(layers, &point)
 	return nil
 }
 
-// isFromLayers reports whether a metric comes from the run of whole layer cycles. Image layers also end
-// the chains of deltas, but with --duration the user has asked for the chains of that window.
-func (a *Arm) isFromLayers(key string) bool {
-	if a.layers == nil || len(a.layers.Points) == 0 {
-		return false
+// layerSupplier returns the run of whole layer cycles for the metrics that depend on them. Image layers
+// also end the chains of deltas, but with --duration the user has asked for the chains of that window.
+func (a *Arm) layerSupplier(key string) *Arm {
+	layers := a.finished(alternatives.LayerCycles)
+	if layers == nil {
+		return nil
 	}
 
 	aboutChains := slices.ContainsFunc(slices.Concat(reconstructionMetrics, prototypeMetrics(a.Points...)), func(m Metric) bool { return m.Key == key })
-	return slices.Contains(layerVolumes, key) || (aboutChains || key == "chain_length_p50") && !a.server.HasOwnDuration() ||
-		isSpeed(key) && a.isSlowedByLayers()
+	if slices.Contains(layerVolumes, key) || (aboutChains || key == "chain_length_p50") && !a.server.HasOwnDuration() || isSpeed(key) && a.isSlowedByLayers() {
+		return layers
+	}
+	return nil
 }
 
 // takesFromLayers reports whether some arm's metric cannot be compared with an alternative, which has no run of whole layer cycles.
-func (r *Result) takesFromLayers(key string) bool {
-	return slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.isFromLayers(key) })
+func takesFromLayers(arms []*Arm, key string) bool {
+	return slices.ContainsFunc(arms, func(a *Arm) bool { return a.layerSupplier(key) != nil })
 }
 
 // isSpeed reports whether a metric is a rate or a latency of transactions.
@@ -88,11 +94,12 @@ func isSpeed(key string) bool {
 // isSlowedByLayers reports whether the run of whole layer cycles was slower than the ordinary one, whose pageservers
 // had little to flush or compact. If it was not, the ordinary runs are the better source, because they have more seeds.
 func (a *Arm) isSlowedByLayers() bool {
-	if a.layers == nil || len(a.layers.Points) == 0 || len(a.Points) == 0 || a.server.HasOwnDuration() {
+	layers := a.finished(alternatives.LayerCycles)
+	if layers == nil || len(a.Points) == 0 || a.server.HasOwnDuration() {
 		return false
 	}
 
-	own, cycles := a.Points[0].Metrics, a.layers.Points[0].Metrics
+	own, cycles := a.Points[0].Metrics, layers.Points[0].Metrics
 	return own[Throughput] > (1+alternatives.ScaleTolerance)*cycles[Throughput] || cycles[TxnP99] > 2*own[TxnP99]
 }
 
@@ -106,11 +113,13 @@ func (p *Point) waitsForPageservers() bool {
 }
 
 // withholdPartialLayerCycles withholds the figures of an arm of lake that need a run of whole layer cycles, and have none.
-func (a *Arm) withholdPartialLayerCycles() {
-	if a.isSlowedByLayers() && a.run.Number("rate") > 0 && a.layers.Scale > 1 {
+func (a *Arm) withholdPartialLayerCycles([]*Arm) {
+	layers := a.finished(alternatives.LayerCycles)
+	if a.isSlowedByLayers() && a.run.Number("rate") > 0 && layers.Scale > 1 {
 		a.withhold("compactions raise it, and scaling down shortens their queues at a fixed rate (--duration measures at full size)", TxnP99)
 	}
-	if a.layers == nil || len(a.layers.Points) > 0 {
+	isPlanned := a.hasLayers() && a.further[alternatives.LayerCycles] != nil && len(a.Points) > 0 && a.Points[0].Metrics[WALBytes] > 0
+	if !isPlanned || layers != nil {
 		return
 	}
 
@@ -134,20 +143,18 @@ func (a *Arm) withholdPartialLayerCycles() {
 	}
 }
 
-// layerSources says which figures are from whole layer cycles, for the sentence on scaling.
-func (r *Result) layerSources() []string {
-	return r.groupArms(func(a *Arm) string {
-		if a.layers == nil || len(a.layers.Points) == 0 {
-			return ""
-		}
+func (a *Arm) layerNote() string {
+	layers := a.finished(alternatives.LayerCycles)
+	if layers == nil {
+		return ""
+	}
 
-		text := "disk and network bytes are from one run of whole compaction cycles"
-		if a.isSlowedByLayers() {
-			text = "throughput, latencies, " + text
-		}
-		if a.layers.Scale == 1 {
-			return text + ", at full size"
-		}
-		return fmt.Sprintf("%s, with data and layers divided by %.0f", text, a.layers.Scale)
-	})
+	text := "disk and network bytes are from one run of whole compaction cycles"
+	if a.isSlowedByLayers() {
+		text = "throughput, latencies, " + text
+	}
+	if layers.Scale == 1 {
+		return text + ", at full size"
+	}
+	return fmt.Sprintf("%s, with data and layers divided by %.0f", text, layers.Scale)
 }

@@ -17,8 +17,8 @@ import (
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
-	"tornpage/experiments/study/report"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -52,13 +52,13 @@ func TestPolicySeesTheFullSizeServer(t *testing.T) {
 
 	// Half of the accounts get no image.
 	assert.InDelta(t, 0.55, mine.Ratio(r.Arms[0], ImageBytes).Median, 0.12)
-	assert.True(t, mine.isUnsafeAtSize())
+	assert.Equal(t, Safe, r.Arms[0].Verdict.Result)
+	assert.Equal(t, RefusesToStart, mine.Verdict.Result)
+	assert.Regexp(t, `16\), for the policy 16 MB during about [1-9]\d* s`, r.testedSizes())
 
-	verdict, level := r.dataLoss()
-	assert.Equal(t, report.DataLost, level)
-	assert.Contains(t, verdict, "(the server divided by 16)")
-	assert.Regexp(t, `the policy saw the page changes of all 16 MB for about [1-9]\d* s,`, verdict)
-	assert.Contains(t, verdict, "in the measured runs and 0 in the crash trials")
+	// The crash trials are too small to reach the limit, so their outcomes would mislead.
+	assert.Zero(t, countUnprotected(mine.trials...))
+	assert.Zero(t, mine.outcomePercent(Repaired).N)
 }
 
 func TestPolicyWithALimitOfUptime(t *testing.T) {
@@ -80,15 +80,14 @@ func TestPolicyWithALimitOfUptime(t *testing.T) {
 
 	t.Run("unsafe", func(t *testing.T) {
 		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded && checkpoints <= math.MaxUint16 })
-		verdict, level := r.dataLoss()
-		assert.Equal(t, report.DataLost, level)
-		assert.Contains(t, verdict, "unsafe after about 2 days of uptime") // checkpoints are 3 s apart
+		assert.Equal(t, RefusesToStart, r.Arms[1].Verdict.Result)
+		assert.Contains(t, r.Arms[1].Verdict.Evidence, "no image after about 2 days of uptime") // checkpoints are 3 s apart
 	})
 
 	t.Run("costly", func(t *testing.T) {
 		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded || checkpoints > math.MaxUint16 })
 		assert.Contains(t, r.Arms[1].Withheld[WALBytes], "they depend on the uptime")
-		assert.False(t, r.Arms[1].isUnprotected())
+		assert.False(t, r.Arms[1].isUnsafe())
 	})
 
 	t.Run("panic", func(t *testing.T) {
@@ -96,7 +95,7 @@ func TestPolicyWithALimitOfUptime(t *testing.T) {
 		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded || table[checkpoints] })
 		require.True(t, r.Failed())
 
-		saved, err := faults.Parse("quiet.plan", r.Arms[1].QuietFailure.Plan)
+		saved, err := faults.Parse("quiet.plan", r.Arms[1].Verdict.Plan)
 		require.NoError(t, err)
 		replayed, err := r.Arms[1].run.Scenario.Run(saved, run.Options{})
 		require.NoError(t, err)
@@ -288,7 +287,7 @@ func TestLimitOfAnyDesignIsFoundOrScaled(t *testing.T) {
 	scaled := studyAgainstLocal(t, design(func(v *scenario.Values) int64 { return field(v).Scaled().Int(820, 1, 1<<20) }), NoCrashes)
 	mine := scaled.Arms[1]
 	assert.Equal(t, "51", mine.run.Value("mine.blocks"))
-	assert.InEpsilon(t, mine.larger.Ratio(scaled.Arms[0].larger, WALBytes).Median, mine.Ratio(scaled.Arms[0], WALBytes).Median, 0.1)
+	assert.InEpsilon(t, mine.finished(alternatives.HiddenLimits).Ratio(scaled.Arms[0].finished(alternatives.HiddenLimits), WALBytes).Median, mine.Ratio(scaled.Arms[0], WALBytes).Median, 0.1)
 }
 
 func TestLakeVolumesCoverWholeLayerCycles(t *testing.T) {

@@ -63,34 +63,17 @@ func inNaturalUnit(e stats.Estimate, unit string) (stats.Estimate, string) {
 	}
 }
 
-// formatMedian prints three significant digits, or two if the interval is wider than the third.
-func formatMedian(e stats.Estimate) string {
-	digits := 3
-	secondDigit := math.Pow10(int(math.Floor(math.Log10(math.Abs(e.Median)))) - 1)
-	if e.Median != 0 && e.High-e.Median >= secondDigit {
-		digits = 2
-	}
-	return format.Number(describe.Round(e.Median, digits))
-}
-
-// formatSingle prints a figure that has no interval.
+// formatSingle prints three significant digits. With two, 2,660 and 2,840 would not look 7% apart.
 func formatSingle(v float64) string { return format.Number(describe.Round(v, 3)) }
 
 // formatQuantity prints a median with its unit: "2.6 min".
 func formatQuantity(e stats.Estimate, unit string) string {
 	e, unit = inNaturalUnit(e, unit)
-	return strings.TrimSpace(formatMedian(e) + " " + unit)
+	return strings.TrimSpace(formatSingle(e.Median) + " " + unit)
 }
-
-// smallChange is the factor below which two figures get three digits. With two, 2,660 and 2,840 would not look 7% apart.
-const smallChange = 1.25
 
 // formatFromTo prints two figures of one metric: "from 8,000 to 400 bytes/txn".
 func formatFromTo(from, to stats.Estimate, unit string) string {
-	if withinFactor(from.Median, to.Median, smallChange) {
-		from, to = stats.Estimate{Median: from.Median}, stats.Estimate{Median: to.Median}
-	}
-
 	first := formatQuantity(from, unit)
 	_, fromUnit := inNaturalUnit(from, unit)
 	if _, toUnit := inNaturalUnit(to, unit); toUnit == fromUnit {

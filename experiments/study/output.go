@@ -35,6 +35,7 @@ func (r *Result) Report() *compare.Report {
 
 // WriteHTML writes a report that loads nothing. command says how to reproduce it.
 func (r *Result) WriteHTML(w io.Writer, command string) error {
+	const reportColumns = 130
 	rep := r.Report()
 	rep.Points = nil // the tables have the same figures, with intervals
 	rep.Charts = r.charts(true)
@@ -48,8 +49,11 @@ func (r *Result) WriteHTML(w io.Writer, command string) error {
 	overview := r.overview()
 	overview.Caveats, rep.Notes = append(overview.Caveats, r.Notes()...), nil
 
+	summary := r.briefTable(reportColumns)
+	summary.Title = "The arms"
+
 	page := report.Page{
-		Overview: overview, TablesFirst: true,
+		Overview: overview, Summary: summary, TablesFirst: true,
 		Title: "Study of " + r.Scenario, Lead: r.Describe(),
 		Foot: "The simulation is deterministic: the same command gives the same report.",
 		Parts: []report.Part{{Report: rep, Command: command,
@@ -90,6 +94,7 @@ func (r *Result) WriteCSV(w io.Writer) error {
 		}
 	}
 	r.addColumn(&t, "seeds", func(a *Arm) string { return strconv.Itoa(len(a.Points)) })
+	r.addColumn(&t, "verdict", func(a *Arm) string { return a.Verdict.Text })
 	r.addColumn(&t, "top_wait", func(a *Arm) string { return a.TopWait })
 	for _, key := range r.metricKeys() {
 		addEstimate(key, func(a *Arm) *stats.Estimate { return new(a.Metrics[key].Estimate) })
@@ -98,13 +103,15 @@ func (r *Result) WriteCSV(w io.Writer) error {
 	if r.study.Crashes > 0 {
 		r.addColumn(&t, "power_cuts", func(a *Arm) string { return strconv.Itoa(len(a.trials)) })
 		for _, o := range r.outcomes() {
-			addEstimate(string(o)+"_percent", func(a *Arm) *stats.Estimate { return new(a.Risk.percent(o)) })
+			addEstimate(string(o)+"_percent", func(a *Arm) *stats.Estimate { return new(a.outcomePercent(o)) })
 		}
 	}
 	r.addColumn(&t, "bottleneck", func(a *Arm) string { return a.Bottleneck })
-	if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.harm() != "" }) { // the measured run's final power cut is no trial
-		r.addColumn(&t, "damage", (*Arm).harm)
-	}
+	r.addColumn(&t, "from_fewer_seeds", func(a *Arm) string {
+		return strings.Join(slices.DeleteFunc(r.metricKeys(), func(key string) bool { return a.fewerSeeds(key) == "" }), " ")
+	})
+	r.addColumn(&t, "evidence", func(a *Arm) string { return format.CSVText(a.Verdict.Evidence) })
+	r.addColumn(&t, "plan_file", func(a *Arm) string { return format.CSVText(a.Verdict.PlanFile) })
 	if len(r.VoidedBy) > 0 {
 		r.addColumn(&t, "risk_voided_by", func(*Arm) string { return strings.Join(r.VoidedBy, "; ") })
 	}

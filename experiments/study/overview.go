@@ -12,46 +12,46 @@ import (
 	"tornpage/internal/format"
 )
 
-// Limits of the chart of gains and costs, which must fit on the first screen.
-const mostTradeOffArms, mostTradeOffMetrics = 6, 6
+// The bars of gains and costs must fit on the first screen.
+const mostTradeOffMetrics = 6
 
 // overview returns the first screen of the HTML report, and the sentences that follow it.
 func (r *Result) overview() *report.Overview {
-	o := &report.Overview{Sentence: r.answer(), Findings: r.findings(), Caveats: r.caveats()}
-	o.Risk, o.RiskLevel = r.dataLoss()
-	o.Findings = slices.DeleteFunc(o.Findings, func(s string) bool { return s == o.Sentence || strings.EqualFold(s, "Risk: "+o.Risk) })
-	o.Findings = withoutEmpty([]string{r.DescribeServer()}, o.Findings)
-	o.Warnings = r.Warnings
+	o := &report.Overview{Sentence: r.answer(), Evidence: r.allEvidence(), RiskLevel: report.DataKept, Caveats: r.caveats(), Warnings: r.Warnings}
+	o.Findings = slices.DeleteFunc(r.findings(), func(s string) bool { return s == o.Sentence || slices.Contains(o.Evidence, s) })
+	o.Findings = withoutEmpty([]string{r.DescribeServer(), r.testedSizes()}, o.Findings)
+	o.Sentence = strings.Join(append([]string{o.Sentence}, r.movedAnswers()...), " ")
 
-	var inputs []string
-	for _, b := range r.assumptions {
-		if i, _ := r.mostMoved(r.Arms, b); i >= 0 {
-			inputs = append(inputs, b.Input)
+	for _, a := range r.Arms {
+		if level := a.riskLevel(); level != report.DataKept && o.RiskLevel != report.DataLost {
+			o.RiskLevel = level
 		}
 	}
-	if len(inputs) > 0 {
-		o.Sentence += " That depends on " + format.List(inputs) + "."
+	if o.RiskLevel == report.DataLost { // the box is red, so it is only about those arms
+		o.Evidence, o.Findings = r.evidence(LosesData, RefusesToStart), append(o.Findings, r.evidence(NotTested, Safe)...)
 	}
 
-	if len(r.Arms) > 1 && !r.isUnreliable() {
-		o.ChartTitle = "What each arm gains and pays, compared with " + r.Arms[0].Name
-		if more := len(r.Arms) - 1 - mostTradeOffArms; more > 0 {
-			o.ChartTitle += fmt.Sprintf(" (the tables have %s)", format.Plural(more, "more arm"))
-		}
-
-		arms := r.Arms[1:min(len(r.Arms), 1+mostTradeOffArms)]
-		metrics := r.tradeOffMetrics(arms)
-		for _, a := range arms {
-			o.TradeOffs = append(o.TradeOffs, r.tradeOff(a, metrics))
-		}
+	switch {
+	case r.isUnreliable():
+	case len(r.Arms) > 2 || r.study.Axes != nil:
+		o.Scatter, _ = r.tradeOffChart() // the command reports an axis that has no figures
+	case len(r.Arms) == 2:
+		o.ChartTitle = "What " + r.Arms[1].Name + " gains and pays, compared with " + r.Arms[0].Name
+		o.Changes = r.gainsAndCosts(r.Arms[1])
 	}
 	return o
+}
+
+func (a *Arm) riskLevel() report.RiskLevel {
+	return map[Safety]report.RiskLevel{
+		Safe: report.DataKept, NotTested: report.DataLossUntested, LosesData: report.DataLost, RefusesToStart: report.DataLost,
+	}[a.Verdict.Result]
 }
 
 // answer returns the result in one sentence.
 func (r *Result) answer() string {
 	if r.isUnreliable() {
-		return "This study does not predict your server; the findings say why."
+		return "This study does not predict your server."
 	}
 
 	if best := r.recommended; best != nil {
@@ -67,21 +67,22 @@ func (r *Result) answer() string {
 	if len(r.Arms) > 2 {
 		return r.leaders()
 	}
-	for _, sentence := range append(r.changes(), r.armWithheldSentences()...) {
-		if sentence != "" {
-			return sentence
-		}
+	sentence := withoutEmpty(r.changes(), r.withheldSentences(), []string{"The study has no result yet."})[0]
+	switch unsafe := r.armsWhere((*Arm).isUnsafe); len(unsafe) {
+	case 1:
+		return strings.TrimSuffix(sentence, ".") + "; " + unsafe[0].Name + " is unsafe."
+	case 2:
+		return strings.TrimSuffix(sentence, ".") + "; both arms are unsafe."
 	}
-	return "The study has no result yet."
+	return sentence
 }
 
 // leaders names the best of many arms, among those that kept their data.
 func (r *Result) leaders() string {
 	first := r.Arms[0]
-	arms := slices.DeleteFunc(slices.Clone(r.Arms), func(a *Arm) bool { return a.harm() != "" || a.isUnprotected() })
-	noArm := "no arm"
-	if len(arms) < len(r.Arms) {
-		noArm = "no arm that kept its data"
+	arms := slices.DeleteFunc(slices.Clone(r.Arms), (*Arm).isUnsafe)
+	if len(arms) == 0 {
+		return "Every arm is unsafe."
 	}
 
 	var clauses []string
@@ -96,11 +97,11 @@ func (r *Result) leaders() string {
 			}
 		}
 		if best == nil {
-			clauses = append(clauses, noArm+" "+more)
+			clauses = append(clauses, "no arm "+more)
 			return
 		}
-		change := cmp.Or(r.rangeOfChange(best, m.Key), formatChange(*best.Metrics[m.Key].Change))
-		if cost := r.describeLargestCost(best); cost != "-" && !priced[best] {
+		change := r.describeChange(best, m.Key) + inFewerSeeds(m.Key, best, first)
+		if cost := r.describeLargestCost(best); cost != "" && !priced[best] {
 			priced[best] = true
 			change += ", at the price of " + cost
 		}
@@ -123,11 +124,11 @@ func (r *Result) leaders() string {
 		return "The table compares the arms with " + first.Name + "."
 	}
 
-	sentence := "Compared with " + first.Name + ", " + strings.Join(clauses, "; ") + "."
-	if len(arms) < len(r.Arms) && !strings.Contains(sentence, noArm) {
-		sentence = strings.TrimSuffix(sentence, ".") + ", among the arms that kept their data."
+	opening := "Compared with " + first.Name
+	if unsafe := len(r.Arms) - len(arms); unsafe > 0 {
+		opening += " and leaving out " + format.Plural(unsafe, "unsafe arm")
 	}
-	return sentence
+	return opening + ", " + strings.Join(clauses, "; ") + "."
 }
 
 // comparesThroughput reports whether throughput is a result, and not the load that the clients offer.
@@ -142,26 +143,9 @@ func (r *Result) servesOneLoad() bool {
 
 func (r *Result) comparesWAL() bool { return !r.distortsImages() && !r.withholds(WALBytes) }
 
-// dataLoss says what power cuts did to the data.
-func (r *Result) dataLoss() (string, report.RiskLevel) {
-	text := "not tested. Add --crashes 20 to cut the power in each arm."
-	if risks := r.worstRisks(); len(risks) > 0 { // the findings have the other arms
-		text = strings.TrimPrefix(risks[0], "Risk: ")
-	}
-	text = format.Capitalize(text)
-
-	switch {
-	case len(r.harms()) > 0 || slices.ContainsFunc(r.Arms, (*Arm).hasUnsafeLimit) || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
-		return text, report.DataLost
-	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() }):
-		return text, report.DataLossUntested
-	}
-	return text, report.DataKept
-}
-
-// tradeOffMetrics returns throughput, WAL volume, and the other metrics that change most in some arm.
-func (r *Result) tradeOffMetrics(arms []*Arm) []Metric {
-	pairs := r.pairWithFirst(arms)
+// tradeOffMetrics returns throughput, WAL volume, and the other metrics that change most in an arm.
+func (r *Result) tradeOffMetrics(a *Arm) []Metric {
+	pairs := [][2]*Arm{{a, r.Arms[0]}}
 
 	var metrics []Metric
 	if r.comparesThroughput() {
@@ -179,24 +163,23 @@ func (r *Result) tradeOffMetrics(arms []*Arm) []Metric {
 	return metrics[:min(len(metrics), mostTradeOffMetrics)]
 }
 
-// tradeOff compares an arm with the first.
-func (r *Result) tradeOff(a *Arm, metrics []Metric) report.TradeOff {
-	t := report.TradeOff{Name: r.nameChange(a), LosesData: a.harm() != "" || a.isUnprotected()}
+// gainsAndCosts compares an arm with the first.
+func (r *Result) gainsAndCosts(a *Arm) (bars []report.Change) {
 	add := func(m Metric, change stats.Estimate, higherIsBetter, detectable bool) {
-		text := cmp.Or(r.rangeOfChange(a, m.Key), formatChange(change))
+		text := cmp.Or(r.rangeOfChange(a, m.Key), formatChange(change)) + inFewerSeeds(m.Key, a, r.Arms[0])
 		bar := report.Change{Name: m.Name, Text: text, Percent: math.Abs(change.Median)}
 		bar.Gain, bar.Uncertain = higherIsBetter == (change.Median > 0), !detectable
-		t.Changes = append(t.Changes, bar)
+		bars = append(bars, bar)
 	}
 
 	if first := r.Arms[0].Capacity; first != nil && first.Headroom > 0 && !r.withholds(Throughput) {
 		change := a.Capacity.Headroom/first.Headroom - 1
 		add(Metric{Name: "headroom"}, stats.Estimate{Median: 100 * change, N: 1}, true, math.Abs(change) >= leastSpeedGain)
 	}
-	for _, m := range metrics {
+	for _, m := range r.tradeOffMetrics(a) {
 		if change := a.Metrics[m.Key].Change; change != nil {
 			add(m, *change, m.Key == Throughput, a.differs(r.Arms[0], m.Key))
 		}
 	}
-	return t
+	return bars
 }

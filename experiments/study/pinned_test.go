@@ -168,8 +168,8 @@ func flatten(path string, value json.RawMessage) (text string) {
 }
 
 func printResult(r *Result) (text string) {
-	b := r.Brief(23, 80)
-	for _, paragraph := range slices.Concat(b.Setup, b.Answer, []string{r.Describe(), r.overview().Sentence}, r.Notes()) {
+	b := r.Brief(71, 80)
+	for _, paragraph := range slices.Concat([]string{b.Answer}, b.Notes, []string{r.Describe()}, r.Notes()) {
 		text += "text: " + strings.ReplaceAll(paragraph, "\n", " ") + "\n"
 	}
 	for _, table := range append(r.Tables(), b.Table) {

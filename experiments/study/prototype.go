@@ -101,7 +101,7 @@ func (r *Result) prototypeAdvice() string {
 		}
 	}
 
-	text := "Crash trials only cut the power and kill servers. Before you trust the design " + strings.Join(names, " or ") +
+	text := "Before you trust the design " + strings.Join(names, " or ") +
 		", hunt it with the workloads register and bank."
 	if run := r.Arms[i].run; run.Server.HasOwnDuration() && run.Number("window.settle") == 0 && r.Estimate == nil {
 		text += " With --duration, the study does not check that its figures have settled."

@@ -65,7 +65,6 @@ type queue struct {
 	surveys memo[pilot.Survey]
 	points  memo[Point]
 	trials  memo[Trial]
-	uptimes memo[quietRun]
 }
 
 func newQueue(d *description, opt Options) *queue {
@@ -269,12 +268,7 @@ func (q *queue) runTask(ctx context.Context, t task, estimator *pilot.Estimator)
 	case surveyTask:
 		return q.surveyServer(ctx, &t.batch.Servers[t.arm], t.seed)
 	case pointTask:
-		if t.batch.Role == alternatives.LargerSize {
-			if needed, err := q.needsLargerSize(ctx, t); !needed {
-				return err
-			}
-		}
-		return q.runPoint(ctx, t)
+		return t.batch.run(q, ctx, t)
 	case trialTask:
 		return q.runTrial(ctx, t.batch.arms[t.arm], t.seed)
 	case estimateTask:

@@ -62,16 +62,16 @@ func effectOn(key string, a, from *Arm) alternatives.Effect {
 	case key == Throughput && a.servesSameLoad(from):
 		return alternatives.Effect{Estimate: stats.Estimate{N: 1}, Noise: 100 * leastChangeOfOneSeed}
 	case key == Throughput && a.estimate == nil:
-		return alternatives.Effect{Estimate: stats.PercentChange(a.paired(from, key)), Noise: 100 * leastChangeOfOneSeed}
+		return alternatives.Effect{Estimate: a.changeFrom(from, key), Noise: 100 * leastChangeOfOneSeed}
 	}
-	return alternatives.Effect{Estimate: stats.PercentChange(a.paired(from, key)), Noise: noiseOfVolumes}
+	return alternatives.Effect{Estimate: a.changeFrom(from, key), Noise: noiseOfVolumes}
 }
 
 // rangeOf returns the values of an effect under all choices, and the inputs that move it.
 func (r *Result) rangeOf(key string, a, from *Arm) Range {
 	own := effectOn(key, a, from)
 	found := Range{Arm: a.Name, Metric: key, Low: own.Median, High: own.Median}
-	if r.takesFromLayers(key) {
+	if takesFromLayers(r.Arms, key) {
 		return found
 	}
 
@@ -158,7 +158,7 @@ func (r *Result) rangesSentence() string {
 
 // sharedMetrics returns the headline metrics that both the study and an alternative give.
 func (r *Result) sharedMetrics(b *batch) []Metric {
-	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" || r.takesFromLayers(m.Key) })
+	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" || takesFromLayers(r.Arms, m.Key) })
 }
 
 // mostMoved returns the index of the arm, and the metric, whose effect an alternative moves furthest. The index is -1 if it moves none.
@@ -202,6 +202,24 @@ func (r *Result) findScaleDependence() string {
 		}
 	}
 	return ""
+}
+
+// movedAnswers give the figure that each other assumption moves most, in few words.
+func (r *Result) movedAnswers() (sentences []string) {
+	for _, b := range r.assumptions {
+		i, m := r.mostMoved(r.Arms, b)
+		if i < 0 {
+			continue
+		}
+
+		s := b.arms[i].Metrics[m.Key]
+		result := m.Name + " is " + formatQuantity(s.Estimate, m.Unit)
+		if s.Change != nil {
+			result = fmt.Sprintf("%s changes %s by %s", r.Arms[i].Name, m.Name, formatChange(*s.Change))
+		}
+		sentences = append(sentences, fmt.Sprintf("With %s instead, %s.", b.Change, result))
+	}
+	return sentences
 }
 
 // assumptionSentences give the answer under other assumptions: those on which some figure depends, or the rest.

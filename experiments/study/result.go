@@ -2,10 +2,12 @@ package study
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
 	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/pilot"
@@ -59,6 +61,7 @@ type RunCount struct {
 type Arm struct {
 	Name     string             `json:"name"`
 	Settings map[string]string  `json:"settings"` // the label of its level, by factor name
+	Verdict  Verdict            `json:"verdict"`
 	Metrics  map[string]Summary `json:"metrics"`
 	// TopWait is the wait event in which the writer's active sessions spent most
 	// time, and TopWaitShare its part of that time.
@@ -84,8 +87,6 @@ type Arm struct {
 	Withheld map[string]string `json:"withheld,omitempty"`
 	// Cliffs has, by key, the range in milliseconds of each p99 latency that lies on a cliff: from p98 to p99.5, over the seeds.
 	Cliffs map[string][2]float64 `json:"p99_ranges,omitempty"`
-	// QuietFailure is set if the server failed in the long run that tests an image policy for limits of time.
-	QuietFailure *Trial `json:"quiet_server_failure,omitempty"`
 	// Inputs are what the model was given for an estimate.
 	Inputs estimate.Inputs `json:"-"`
 
@@ -97,12 +98,7 @@ type Arm struct {
 	noTrials  string // the warning that says why there are none
 	estimate  *pilot.Estimate
 
-	largerSizes []*Arm // the same server, scaled down less and less
-	tail        *Arm   // the one of those that gives TxnP99; nil if the arm's own points do
-	larger      *Arm   // the same server at a much larger size, if the study tests a user's design for limits
-	layers      *Arm   // of lake: the same server over whole cycles of its pageservers; without points if those are too long
-
-	young, old *quietRun // of a policy: a quiet server after its start, and after months
+	further map[alternatives.Role][]*Arm // see furtherRun
 }
 
 // Summary is one metric of an arm over all seeds.
@@ -110,7 +106,7 @@ type Summary struct {
 	stats.Estimate
 	// Difference is this arm minus the first one, seed by seed, in the metric's unit.
 	Difference *stats.Estimate `json:"difference,omitempty"`
-	// Change is the same in percent of the first arm. It is nil if the first arm measured 0.
+	// Change is the change of the median from the first arm's, in percent. It is nil if the first arm measured 0.
 	Change *stats.Estimate `json:"change_percent,omitempty"`
 }
 
@@ -140,6 +136,25 @@ func (a *Arm) Samples(key string) []float64 {
 // Ratio estimates a metric of this arm divided by that of another, seed by seed.
 func (a *Arm) Ratio(other *Arm, key string) stats.Estimate { return stats.Ratio(a.paired(other, key)) }
 
+// changeFrom estimates the change of a metric from another arm in percent. It is the change between the two
+// medians, so that it agrees with the figures beside it. Its interval is as wide as that of the changes seed by seed.
+func (a *Arm) changeFrom(other *Arm, key string) stats.Estimate {
+	change := stats.PercentChange(a.paired(other, key))
+	own, others := stats.Median(a.Samples(key)).Median, stats.Median(other.Samples(key)).Median
+	if change.N == 0 || change.Median <= -100 || own <= 0 || others <= 0 {
+		return change
+	}
+	return change.Map(func(percent float64) float64 { return 100 * (own/others*((100+percent)/(100+change.Median)) - 1) })
+}
+
+// fewerSeeds says if some of the arm's seeds lack a figure, as in "2 of 3 seeds". Otherwise it returns "".
+func (a *Arm) fewerSeeds(key string) string {
+	if n := a.Metrics[key].N; n > 0 && n < len(a.Points) {
+		return fmt.Sprintf("%d of %d seeds", n, len(a.Points))
+	}
+	return ""
+}
+
 // paired returns a metric of both arms for the seeds in which both have it.
 func (a *Arm) paired(other *Arm, key string) (own, others []float64) {
 	if a.Withheld[key] != "" || other.Withheld[key] != "" {
@@ -165,13 +180,15 @@ func (a *Arm) paired(other *Arm, key string) (own, others []float64) {
 // Damage from torn pages is something that studies measure, and is not a failure.
 func (r *Result) Failed() bool {
 	return slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		return a.QuietFailure != nil || slices.ContainsFunc(a.trials, Trial.unexplained) || slices.ContainsFunc(a.Points, (*Point).unexplained)
+		return a.quietServer().Problem != "" || slices.ContainsFunc(a.trials, Trial.unexplained) || slices.ContainsFunc(a.Points, (*Point).unexplained)
 	})
 }
 
 func (r *Result) summarize() {
 	r.Withheld = summarizeArms(r.Arms)
-	r.withholdScaleDependent()
+	for _, a := range r.Arms {
+		a.judge(r.VoidedBy)
+	}
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
 	r.ScaleDependence = r.findScaleDependence()
 	r.compareWithServer()
@@ -186,25 +203,31 @@ func summarizeArms(arms []*Arm) (withheld map[string]string) {
 	for _, a := range arms {
 		summaries = append(summaries, a.summarize(arms[0]))
 	}
+
+	for _, kind := range furtherRuns() {
+		for _, a := range arms {
+			if kind.withhold != nil {
+				kind.withhold(a, arms)
+			}
+		}
+	}
+
+	// Withheld figures leave the summaries, and so do the changes from them.
+	for _, a := range arms {
+		a.summarizeMetrics(arms[0])
+		a.findCliffs()
+	}
 	return figures.Withheld(summaries)
 }
 
 // summarize combines the arm's points and trials, and compares it with the first arm.
 func (a *Arm) summarize(first *Arm) figures.Arm {
-	slices.SortFunc(a.Points, func(p, q *Point) int { return cmp.Compare(p.Seed, q.Seed) })
+	slices.SortStableFunc(a.Points, func(p, q *Point) int { return cmp.Compare(p.Seed, q.Seed) })
 	a.Withheld = map[string]string{}
 	a.summarizeMetrics(first)
 	a.TopWait, a.TopWaitShare = topWait(a.Points...)
 	a.Risk, a.WholeCycles = newRisk(a.trials), a.coversCycles()
-
 	a.withholdUnsettled()
-	a.settleTail()
-	a.withholdPartialLayerCycles()
-	a.withholdUptimeDependent()
-	if len(a.Withheld) > 0 || a.tail != nil {
-		a.summarizeMetrics(first)
-	}
-	a.findCliffs()
 
 	var points []figures.Point
 	for _, p := range a.Points {
@@ -218,10 +241,7 @@ func (a *Arm) summarize(first *Arm) figures.Arm {
 
 func (a *Arm) summarizeMetrics(baseline *Arm) {
 	a.Metrics = map[string]Summary{}
-	points := a.Points
-	if a.layers != nil {
-		points = slices.Concat(points, a.layers.Points)
-	}
+	points := slices.Concat(a.Points, a.source(layerUploads).Points) // only whole cycles may have had an upload
 	for _, p := range points {
 		for key := range p.Metrics {
 			if len(a.Samples(key)) > 0 {
@@ -237,7 +257,7 @@ func (a *Arm) summarizeMetrics(baseline *Arm) {
 		}
 		if d := stats.Difference(a.paired(baseline, key)); a != baseline && d.N > 0 {
 			s.Difference = &d
-			if change := stats.PercentChange(a.paired(baseline, key)); change.N > 0 {
+			if change := a.changeFrom(baseline, key); change.N > 0 {
 				s.Change = &change
 			}
 		}

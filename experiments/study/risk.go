@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/stats"
@@ -133,35 +134,17 @@ func newRisk(trials []Trial) *Risk {
 // safeguards are the settings that protect data, with the values that do so fully.
 var safeguards = Settings("fpw=on fpw.toggle=0s checksums=on zero-damaged=off trust-cache=off sync-retry=off standby.sync=on quorum.scheme=4/6")
 
-// weakenedSafeguards returns the settings with which some server lowers a safeguard.
-func weakenedSafeguards(servers []describe.Server) (settings []string) {
-	for _, s := range servers {
-		if s.Value("ndb.replicas") == "1" {
-			settings = append(settings, "ndb.replicas=1")
-		}
-		for _, full := range safeguards {
-			if !s.Given.Sets(full.Key) {
-				continue
-			}
-
-			differs := s.Value(full.Key) != full.Value
-			if full.Value == "on" || full.Value == "off" { // these have several spellings
-				differs = s.IsOn(full.Key) != (full.Value == "on")
-			}
-			if differs {
-				settings = append(settings, full.Key+"="+s.Value(full.Key))
-			}
-		}
-	}
-
-	slices.Sort(settings)
-	return slices.Compact(settings)
+// weakensSafeguard reports whether a server has a setting that protects its data less than it could.
+func weakensSafeguard(s describe.Server) bool {
+	return s.Value("ndb.replicas") == "1" || slices.ContainsFunc(safeguards, func(full faults.KV) bool {
+		return s.Given.Sets(full.Key) && !describe.SameValue(s.Value(full.Key), full.Value)
+	})
 }
 
 // chooseCrashes returns the number of crash trials per arm.
 func (s Study) chooseCrashes(servers []describe.Server) int {
 	prototype := slices.ContainsFunc(servers, func(s describe.Server) bool { return isOutside(s.Plan) })
-	if s.Crashes == 0 && prototype || s.Crashes == AutoCrashes && (prototype || len(weakenedSafeguards(servers)) > 0) {
+	if s.Crashes == 0 && prototype || s.Crashes == AutoCrashes && (prototype || slices.ContainsFunc(servers, weakensSafeguard)) {
 		return DefaultCrashes
 	}
 	return max(s.Crashes, 0)
@@ -255,9 +238,26 @@ func newTrial(r *run.Result) Trial {
 	return t
 }
 
-// percent estimates the probability of an outcome, in percent. r may be nil.
-func (r *Risk) percent(o Outcome) stats.Estimate {
-	if r == nil {
+// unprotectedWritesOf returns a run's count of the page writes that redo could not have repaired, or nil if it has none.
+func unprotectedWritesOf(r *run.Result) *int {
+	if m := bench.StatsOf(r.Stats).Measurement; m != nil {
+		if n, isCounted := m.Counters[setting.UnprotectedWrites]; isCounted {
+			return new(int(n))
+		}
+	}
+	for _, v := range r.Verdicts {
+		if v.Check == "crash-safe" {
+			return new(v.Evidence.Excused)
+		}
+	}
+	return nil
+}
+
+// outcomePercent estimates the probability of an outcome, in percent. It has no estimate if the
+// arm is unsafe although its crash trials did no damage, because they were then too small to tell.
+func (a *Arm) outcomePercent(o Outcome) stats.Estimate {
+	r := a.Risk
+	if r == nil || a.isUnsafe() && !slices.ContainsFunc(a.trials, func(t Trial) bool { return t.Outcome.harms() }) {
 		return stats.Estimate{}
 	}
 	s := r.Outcomes[o]

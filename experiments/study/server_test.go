@@ -45,10 +45,10 @@ func studyServer(t *testing.T, file, figures, set string, factors ...study.Facto
 func TestBriefNamesAMissingCheckOfTheFit(t *testing.T) {
 	const missing = "no figure was held back"
 	r, _ := studyServer(t, "", "commit-ms=0", "")
-	require.Contains(t, fmt.Sprint(r.Brief(10, 1000)), missing)
+	require.Contains(t, fmt.Sprint(r.Brief(71, 80)), missing)
 
 	r, _ = studyServer(t, "", "", "")
-	require.NotContains(t, fmt.Sprint(r.Brief(10, 1000)), missing)
+	require.NotContains(t, fmt.Sprint(r.Brief(71, 80)), missing)
 }
 
 func TestServerAdviceKeepsPageImages(t *testing.T) {

@@ -56,10 +56,12 @@ var diskKeys = []string{"disk.profile", "disk.sync", "disk.mbps", "disk.iops", "
 	"disk.data.sync", "disk.data.mbps", "disk.data.iops"}
 
 // DescribeServer says in one sentence what the study simulated.
-func (r *Result) DescribeServer() string {
+func (r *Result) DescribeServer() string { return describeFacts(r.Server) + "." }
+
+func describeFacts(facts []Fact) string {
 	var texts []string
 	legend := ""
-	for _, f := range r.Server {
+	for _, f := range facts {
 		if f.Assumed {
 			f.Text, legend = f.Text+"*", " (* assumed)"
 		}
@@ -70,7 +72,7 @@ func (r *Result) DescribeServer() string {
 	if before, after, _ := strings.Cut(text, checkpointsEvery); after != "" {
 		text = before + checkpointsEvery + strings.Replace(after, ", "+checkpointsEvery, " or ", 1)
 	}
-	return "Server" + legend + ": " + text + "."
+	return "Server" + legend + ": " + text
 }
 
 // checkpointsEvery begins the two facts about checkpoints, of which the sentence makes one phrase.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"tornpage/experiments/dbrun/bench"
@@ -62,22 +63,19 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 
 	// An alternative says nothing about an arm whose figures are withheld, and would run to the same limit.
 	if !isOwn && a.outside() && len(t.batch.arms) == len(own.arms) {
-		if p, err := q.simulate(ctx, own.arms[t.arm].run, seed, false); err == nil && p.Unsettled != "" {
+		if _, p, err := q.firstPoint(ctx, t); err == nil && p.Unsettled != "" {
 			run, isOwn = own.arms[t.arm].run, true
 		}
 	}
 
-	point, err := q.simulate(ctx, run, seed, !isOwn && t.batch.Role != alternatives.HiddenLimits)
+	point, err := q.measure(ctx, t, run, !isOwn && t.batch.Role != alternatives.HiddenLimits)
 	if err != nil {
 		return err
 	}
-	if t.batch == own && seed == q.study.FirstSeed && !q.study.SkipBaseline {
-		if err := q.measureLayerCycles(ctx, a, point); err != nil {
-			return err
-		}
-		if err := q.measureUptime(ctx, a, point); err != nil {
-			return err
-		}
+
+	// A built-in design has no hidden cycle. It runs as long as a user's only so that their tables are equally old.
+	if !a.outside() && point.WholeCycles && !a.server.Given.Sets("window.settle") {
+		point.Unsettled = ""
 	}
 
 	aged := a.server.Load
@@ -93,15 +91,38 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 	corrected := figures.ForServer(a.run, point.figures(), aged)
 	point.Metrics, point.images, point.ExtrapolatedBytes = corrected.Metrics, corrected.Images, corrected.Images.Bytes
 
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	a.Points = append(a.Points, &point)
+	q.addPoints(a, &point)
 	return nil
 }
 
-// simulate returns the point of a run as it was measured. An alternative needs no power cut, recovery and audit after its window.
+func (q *queue) addPoints(a *Arm, points ...*Point) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	a.Points = append(a.Points, points...)
+}
+
+// measure returns a point of a task's arm, whose image policy sees the full-size server. That takes time, so other
+// runs of the same server do without it if it changed nothing in the arm's first run, and left no page unprotected.
+func (q *queue) measure(ctx context.Context, t task, run plan.Run, windowOnly bool) (Point, error) {
+	role := t.batch.Role
+	isRepeat := role == alternatives.Own && t.seed != q.study.FirstSeed || role == alternatives.Scale || role == alternatives.Choice
+	if !isRepeat || run.PolicyFactor() == 1 {
+		return q.simulate(ctx, run.WithFullSizePolicy(), t.seed, windowOnly)
+	}
+
+	own, fullSize, err := q.firstPoint(ctx, t)
+	if err == nil && countUnprotected(fullSize.Trial) == 0 {
+		if small, err := q.simulate(ctx, own.run, q.study.FirstSeed, false); err == nil && maps.Equal(small.Metrics, fullSize.Metrics) {
+			point, err := q.simulate(ctx, run, t.seed, windowOnly)
+			point.UnprotectedWrites = nil // it would be the count of another size
+			return point, err
+		}
+	}
+	return q.simulate(ctx, run.WithFullSizePolicy(), t.seed, windowOnly)
+}
+
+// simulate returns the point of exactly this run. An alternative needs no power cut, recovery and audit after its window.
 func (q *queue) simulate(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
-	run = run.WithFullSizePolicy()
 	run.Plan.Seed = seed
 	key := run.Plan.String()
 	for _, m := range q.study.Metrics {

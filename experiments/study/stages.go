@@ -102,7 +102,7 @@ type description struct {
 	Study   // with its defaults
 	setup   describe.Setup
 	stated  []*batch // its own arms, and then those that an observed server needs; each has its own surveys
-	derived []*batch // the alternatives to what planning chose for those
+	derived []*batch // the further runs
 }
 
 // batch is one set of arms: the study's own, or those of an alternative.
@@ -110,7 +110,8 @@ type batch struct {
 	alternatives.Alternative
 	plan   plan.Plan
 	arms   []*Arm
-	checks []Check // of an estimate
+	checks []Check                                   // of an estimate
+	run    func(*queue, context.Context, task) error // simulates one arm with one seed
 
 	withheld map[string]string // as in Result
 }
@@ -120,6 +121,9 @@ func (s Study) describe(choices plan.Choices) (*description, error) {
 	s.Seeds, choices.Estimate = cmp.Or(s.Seeds, DefaultSeeds), s.Estimate
 	setup, err := s.newSetup()
 	if err != nil {
+		return nil, err
+	}
+	if err := s.checkAxes(slices.ContainsFunc(setup.Servers, describe.Server.IsOutside)); err != nil {
 		return nil, err
 	}
 	s.Metrics, s.Crashes = slices.Concat(s.Metrics, s.Server.metrics()), s.chooseCrashes(setup.Servers)
@@ -136,7 +140,7 @@ func (s Study) describe(choices plan.Choices) (*description, error) {
 
 	d := &description{Study: s, setup: setup}
 	for _, a := range all {
-		d.stated = append(d.stated, &batch{Alternative: a})
+		d.stated = append(d.stated, &batch{Alternative: a, run: (*queue).runPoint})
 	}
 	return d, d.plan()
 }
@@ -152,25 +156,15 @@ func (d *description) plan() error {
 		return nil
 	}
 
-	var all []alternatives.Alternative
-	own, last := d.stated[0], d.stated[len(d.stated)-1]
-	if !d.SkipAlternatives {
-		all = alternatives.For(own.plan)
-	}
-	all = append(all, alternatives.ForHiddenLimits(own.plan)...)
-
-	// At a fixed rate, the last batch decides the headroom and the advice, so its scale is checked too.
-	if last.Role == alternatives.FullLoad && d.setup.FixedRate && len(own.arms) > 1 && !d.Estimate && !d.SkipAlternatives {
-		all = append(all, alternatives.SmallerScale(last.plan, alternatives.FullLoadScale))
-	}
-
 	d.derived = nil
-	for _, a := range all {
-		b := &batch{Alternative: a}
-		if err := b.makeArms(); err != nil {
-			return err
+	for _, kind := range furtherRuns() {
+		for _, a := range kind.plan(d) {
+			b := &batch{Alternative: a, run: kind.run}
+			if err := b.makeArms(); err != nil {
+				return err
+			}
+			d.derived = append(d.derived, b)
 		}
-		d.derived = append(d.derived, b)
 	}
 	return nil
 }
@@ -206,7 +200,7 @@ func (d *description) runs() int {
 	return len(q.surveyTasks()) + len(q.tasks())
 }
 
-// newResult collects the finished runs. An incomplete result leaves out the alternatives.
+// newResult collects the finished runs. An incomplete result has no ranges.
 func (d *description) newResult(complete bool) *Result {
 	own := d.stated[0]
 	r := &Result{Scenario: d.Scenario.Name, Seeds: d.Seeds, Complete: complete, Arms: own.arms, Warnings: []string{}, VoidedBy: d.VoidedBy,
@@ -219,7 +213,12 @@ func (d *description) newResult(complete bool) *Result {
 	}
 	for i, levels := range combinations(d.Factors) {
 		a := r.Arms[i]
-		a.levels, a.Settings = levels, map[string]string{}
+		a.levels, a.Settings, a.further = levels, map[string]string{}, map[alternatives.Role][]*Arm{}
+		for _, b := range d.derived {
+			if !b.Skipped {
+				a.further[b.Role] = append(a.further[b.Role], b.arms[i])
+			}
+		}
 		for factor, l := range d.levelsOf(levels) {
 			a.Settings[d.Factors[factor].Name] = l.Label
 		}
@@ -241,19 +240,9 @@ func (d *description) newResult(complete bool) *Result {
 			r.baseline = b.arms[0]
 		case b.Role == alternatives.FullLoad:
 			r.fullLoad = append(r.fullLoad, b.arms)
-		case b.Role == alternatives.LargerSize:
-			for i, larger := range b.arms {
-				if len(larger.Points) > 0 {
-					r.Arms[i].largerSizes = append(r.Arms[i].largerSizes, larger)
-				}
-			}
-		case b.Role == alternatives.HiddenLimits:
-			for i, larger := range b.arms {
-				r.Arms[i].larger = larger
-			}
 		case b.Role == alternatives.Assumption:
 			r.assumptions = append(r.assumptions, b)
-		default:
+		case b.Role == alternatives.Choice, b.Role == alternatives.Scale, b.Role == alternatives.FullLoadScale:
 			r.alternatives = append(r.alternatives, b)
 		}
 	}

@@ -82,14 +82,10 @@ func (a *Arm) omitsImages() bool {
 	return a.run.Has("checkpoint.flush-after") && a.run.Has("fpw") && !a.run.IsOn("fpw")
 }
 
-// isUnprotected reports whether a power cut or a kill can tear a page of some server that nothing
-// repairs. It follows from the settings or the decisions of a policy, because a few crash trials can miss it.
-func (a *Arm) isUnprotected() bool {
-	if unprotected, _ := countUnprotected(a.measuredTrials()); unprotected > 0 || a.uptimeVerdict() != "" {
+// canTearPages reports whether a power cut or a kill can tear a page of some server, without a double-write buffer to repair it.
+func (a *Arm) canTearPages() bool {
+	if !a.run.Has(protection.Key) {
 		return true
-	}
-	if !a.omitsImages() || !a.run.Has(protection.Key) || a.outside() {
-		return false
 	}
 
 	values := scenario.NewValues(a.run.Plan, nil)
@@ -116,10 +112,8 @@ func (r *Result) sectorAssumption() string {
 	if len(arms) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Assumed%s: disk.sector=%s says that no layer splits a page in a power cut, not even the page cache. "+
-		"On Linux, kill -9 can split a buffered write on any disk. "+
-		"A cloud volume's atomic writes cover only direct I/O, which PostgreSQL does not use; "+
-		"protection=atomic-write has that cost.", r.nameArms(arms), arms[0].run.Value("disk.sector"))
+	return fmt.Sprintf("Assumed%s: not even the page cache splits a page in a power cut, which takes direct I/O. "+
+		"On Linux, kill -9 can split a buffered write on any disk.", r.nameArms(arms))
 }
 
 func (r *Result) atomicAssumption() string {
@@ -127,8 +121,7 @@ func (r *Result) atomicAssumption() string {
 	if len(arms) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Assumed%s: the device keeps an aligned 8 KiB write whole, no file system, LVM or RAID splits or misaligns it, "+
-		"and the server uses direct I/O, which PostgreSQL offers only as debug_io_direct.", r.nameArms(arms))
+	return fmt.Sprintf("Assumed%s: no layer splits or misaligns an 8 KiB write, and the server uses direct I/O (debug_io_direct).", r.nameArms(arms))
 }
 
 func (r *Result) copyOnWriteAssumption() string {

@@ -91,7 +91,7 @@ func TestStandbyStudySaysWhatImagesOffCosts(t *testing.T) {
 	for _, want := range []string{
 		"Replay lag grows without bound with protection=atomic-write",
 		"The replica keeps up with protection=none",
-		"disk.sector=16KiB says that no layer splits a page",
+		"not even the page cache splits a page",
 		"debug_io_direct",
 		"at least 16m40s for each 100 GB, at the 100 MB/s",
 	} {
@@ -131,9 +131,9 @@ func TestRestoreIsNotBlamedOnThePowerCut(t *testing.T) {
 	require.NoError(t, err)
 	r, summary := runSmall(t, Study{Faults: steps}, "local/tpcb", "")
 
-	assert.Contains(t, summary, "1 of 1 run with the injected faults")
+	assert.Contains(t, summary, "1 of 1 crash silently left wrong data, after the injected faults")
 	assert.Contains(t, summary, "A restore loses the commits after its snapshot")
-	assert.NotContains(t, strings.Join(r.Warnings, "\n"), "power cut tore pages")
+	assert.Empty(t, r.Warnings)
 }
 
 func TestPacedClientsShowNoSteadiness(t *testing.T) {

@@ -50,6 +50,8 @@ type Study struct {
 	// if an arm has a design that is not built in, and otherwise none.
 	Crashes int
 	Metrics []Metric // reported in addition to the standard ones
+	// Axes names the two metrics of the trade-off chart, by key or by name. If nil, they are WAL volume and recovery time.
+	Axes []string
 
 	// Estimate predicts throughput and WAL volume with an analytic model instead of
 	// simulating the arms, so that they may be of any size. Each arm then has one point.
@@ -72,6 +74,17 @@ type Study struct {
 type Factor struct {
 	Name   string
 	Levels []Level
+}
+
+// ArmFactor is the name of a factor whose levels are whole options, each with a name and settings of its own.
+const ArmFactor = "arm"
+
+// nameLevel returns what sentences call a level.
+func (f Factor) nameLevel(label string) string {
+	if f.Name == ArmFactor {
+		return label
+	}
+	return f.Name + "=" + label
 }
 
 // Level is one value of a factor, and what it changes in the study.

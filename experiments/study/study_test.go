@@ -126,7 +126,7 @@ func TestDataTooLargeForCrashTrials(t *testing.T) {
 		Settings: study.Settings("sql.init=init.sql sql.script=script.sql warmup=0s duration=20ms")}, study.Options{})
 	require.True(t, r.Complete)
 	require.Contains(t, strings.Join(r.Warnings, "\n"), "no crash trials, because the data is too large")
-	require.Contains(t, strings.Join(r.Summary, "\n"), "not measured, despite fpw=off; the warnings say why")
+	require.Contains(t, strings.Join(r.Summary, "\n"), "With fpw=on, no crash trials ran; a warning says why")
 }
 
 func TestSummary(t *testing.T) {
@@ -136,11 +136,11 @@ func TestSummary(t *testing.T) {
 	summary := strings.Join(r.Summary, "\n")
 	require.Regexp(t, `^Compared with fpw=on, fpw=off .*lowers WAL by [\d.]+% \(from [\d,]+ to \d+ bytes/txn\)`, summary)
 	require.Contains(t, summary, "\nBottleneck: ")
-	require.Contains(t, summary, "\nRisk: with fpw=off, unsafe, because nothing repairs a torn page; the effect of power cuts was not measured")
+	require.Contains(t, summary, "\nWith fpw=off, nothing repairs a page that a power cut or a kill tears.")
 	require.Contains(t, summary, "does not cover whole checkpoint cycles, so")
 	var html strings.Builder
 	require.NoError(t, r.WriteHTML(&html, ""))
-	require.Regexp(t, `(?s)Compared with fpw=on.*Data loss is not ruled out.*gains and pays.*<details>.*<table>.*<figcaption>WAL<`, html.String())
+	require.Regexp(t, `(?s)Compared with fpw=on.*Unsafe.*gains and pays.*<details>.*<table>.*<figcaption>WAL<`, html.String())
 	require.NotContains(t, html.String(), "<figcaption>Network")
 
 	s.Crashes = study.AutoCrashes

@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
-	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
@@ -28,18 +26,18 @@ func (r *Result) findings() []string {
 	if !r.withholds(Throughput) {
 		speed = append([]string{r.bottlenecks(), r.checkpointDip()}, r.lagSentences()...)
 	}
-	return withoutEmpty(r.headline(), r.reservations(), speed, r.risks(), []string{r.restoreLoss()},
+	return withoutEmpty(r.headline(), r.assumptionSentences(true), r.reservations(), speed, r.allEvidence(), []string{r.failoverSentence(), r.restoreLoss()},
 		r.safetyConditions(), r.imagelessSentences(), []string{r.recoveryTimes()}, r.advice())
 }
 
 // reservations are the sentences without which the headline would mislead.
 func (r *Result) reservations() []string {
-	return withoutEmpty(r.preemptedTriggers(), r.idleFactors(), r.assumptionSentences(true), r.stallSentences(),
-		[]string{r.ingestBacklog()}, r.withheldSentences())
+	return withoutEmpty(r.preemptedTriggers(), r.stallSentences(), []string{r.ingestBacklog()}, r.withheldSentences(), r.idleFactors())
 }
 
 func (r *Result) caveats() []string {
-	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), r.validation(validated.All()), r.extremeErrors(validated.All()), r.scaling(), r.cyclesSentence()},
+	validation, _ := r.validation(validated.All())
+	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), validation, r.extremeErrors(validated.All()), r.scaling(), r.cyclesSentence(), r.testedSizes()},
 		r.checkpointSentences(), []string{r.cliffSentence(), r.wideIntervals(), r.prototypeAdvice()})
 }
 
@@ -96,7 +94,7 @@ func (r *Result) nameArms(arms []*Arm) string {
 		}
 		combined *= len(labels)
 		if len(labels) < len(f.Levels) {
-			names = append(names, f.Name+"="+strings.Join(labels, " or "))
+			names = append(names, f.nameLevel(strings.Join(labels, " or ")))
 		}
 	}
 	if combined == len(arms) {
@@ -115,152 +113,11 @@ func (r *Result) nameChange(a *Arm) string {
 	var names []string
 	for i, f := range r.study.Factors {
 		if a.levels[i] > 0 {
-			names = append(names, f.Name+"="+a.Settings[f.Name])
+			names = append(names, f.nameLevel(a.Settings[f.Name]))
 		}
 	}
 	return strings.Join(names, " ")
 }
-
-// risks says what the power cuts did, or that nobody looked.
-func (r *Result) risks() (sentences []string) {
-	safe := r.describeGroups(func(a *Arm) string {
-		if a.Risk == nil || a.harm() != "" {
-			return ""
-		}
-		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.unprotectedVerdict())
-	}, describeUnharmed)
-	untried := r.groupArms(func(a *Arm) string {
-		if a.Risk == nil && a.harm() == "" {
-			return a.unprotectedVerdict()
-		}
-		return ""
-	})
-
-	powerCuts := append(r.harms(), safe...)
-	if weakened := weakenedSafeguards(r.plan.Servers()); len(powerCuts) == 0 && len(weakened) > 0 {
-		remedy := "--crashes 20 runs crash trials"
-		if r.study.Crashes > 0 {
-			remedy = "the warnings say why"
-		}
-		powerCuts = []string{"not measured, despite " + format.List(weakened) + "; " + remedy}
-		if len(r.failovers()) > 0 || len(untried) > 0 {
-			powerCuts[0] = "the effect of power cuts was " + powerCuts[0]
-		}
-	}
-
-	if all := withoutEmpty([]string{r.voidVerdict()}, r.failovers(), untried, powerCuts); len(all) > 0 {
-		return []string{"Risk: " + strings.Join(all, "; ") + "." + r.describeTestedSize()}
-	}
-	return nil
-}
-
-// worstRisks is risks without the arms that kept their data, if some did not. It drops no warning.
-func (r *Result) worstRisks() []string {
-	lucky := slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		untested := a.Risk != nil && !a.Risk.Tested && a.overwritesPages()
-		return a.harm() == "" && (a.isUnprotected() || untested)
-	})
-	if len(r.harms()) == 0 || lucky {
-		return r.risks()
-	}
-	return []string{"Risk: " + strings.Join(withoutEmpty([]string{r.voidVerdict()}, r.failovers(), r.harms()), "; ") + "." + r.describeTestedSize()}
-}
-
-// harms describes the damage in each group of arms that had some.
-func (r *Result) harms() []string { return r.groupArms((*Arm).harm) }
-
-// describeUnharmed describes arms whose crash trials, equally many, did no damage.
-func describeUnharmed(arms []*Arm) string {
-	a := arms[0]
-	cuts := format.Plural(a.Risk.PowerCuts, "power cut")
-	if a.Risk.Kills > 0 {
-		cuts = format.Plural(a.Risk.PowerCuts, "trial") + " with power cuts and kills"
-	}
-
-	switch {
-	case a.isUnprotected():
-		return fmt.Sprintf("%s, although %s happened to do no damage", a.unprotectedVerdict(), cuts)
-	case !a.overwritesPages():
-		return "all data was correct after " + cuts
-	case !a.Risk.Tested:
-		return fmt.Sprintf("not tested for torn pages, because %s tore none (all data was correct)", cuts)
-	}
-
-	var torn []int
-	for _, a := range arms {
-		torn = append(torn, a.Risk.Outcomes[Repaired].Count)
-	}
-	count := strconv.Itoa(slices.Max(torn))
-	if slices.Min(torn) < slices.Max(torn) {
-		count = fmt.Sprintf("%d to %s", slices.Min(torn), count)
-	}
-	return fmt.Sprintf("all data was correct after %s, of which %s tore pages", cuts, count)
-}
-
-// powerCuts returns the arm's crash trials if one did damage, and otherwise the power cuts
-// that end its measured runs.
-func (a *Arm) powerCuts() (trials []Trial) {
-	if a.harmedInTrials() {
-		return a.trials
-	}
-	return a.measuredTrials()
-}
-
-func (a *Arm) harmedInTrials() bool {
-	return slices.ContainsFunc(a.trials, func(t Trial) bool { return t.Outcome.harms() })
-}
-
-// harm describes the power cuts that did damage.
-func (a *Arm) harm() string {
-	trials := a.powerCuts()
-	total := format.Plural(len(trials), "power cut")
-	if a.run.HasFaults() && !a.harmedInTrials() { // either may have done the damage
-		total = format.Plural(len(trials), "run") + " with the injected faults and a final power cut"
-	}
-	if slices.ContainsFunc(trials, func(t Trial) bool { return t.Problem != "" && t.TornByKill }) {
-		total = format.Plural(len(trials), "kill") + " during a page write"
-		if slices.ContainsFunc(trials, func(t Trial) bool { return t.Outcome.harms() && !t.TornByKill }) {
-			total = format.Plural(len(trials), "trial") + " with power cuts and kills"
-		}
-	}
-
-	var clauses []string
-	for _, o := range []Outcome{Corrupt, Refused, RolledBack, RuleBroken} {
-		harmed := slices.DeleteFunc(slices.Clone(trials), func(t Trial) bool { return t.Outcome != o })
-		n, consequence := len(harmed), consequences[o]+nameServers(harmed)
-		if n > 0 && len(clauses) == 0 {
-			clauses = append(clauses, fmt.Sprintf("%d of %s %s", n, total, consequence))
-		} else if n > 0 {
-			clauses = append(clauses, fmt.Sprintf("%d %s", n, consequence))
-		}
-	}
-	return format.List(clauses)
-}
-
-// nameServers says which servers refused to start, unless that was only the writer.
-func nameServers(trials []Trial) string {
-	var servers []string
-	for _, t := range trials {
-		if t.Server != "" && !slices.Contains(servers, t.Server) {
-			servers = append(servers, t.Server)
-		}
-	}
-
-	if len(servers) == 0 || slices.Equal(servers, []string{scenario.WriterName}) {
-		return ""
-	}
-	slices.Sort(servers)
-	return " (on " + strings.Join(servers, " or ") + ")"
-}
-
-var consequences = map[Outcome]string{
-	Corrupt:    "left a database that silently served wrong data",
-	Refused:    "left a database that did not start or could not be read",
-	RolledBack: "lost the newest acknowledged commits",
-	RuleBroken: "broke a storage rule without serving wrong data",
-}
-
-func (o Outcome) harms() bool { return consequences[o] != "" }
 
 // wideIntervals asks for more seeds if a confidence interval is wider than its value.
 func (r *Result) wideIntervals() string {

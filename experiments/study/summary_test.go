@@ -77,8 +77,8 @@ func TestSummaryOfNoisyArms(t *testing.T) {
 	require.Equal(t, []string{
 		"Compared with fpw=on, fpw=off lowers WAL by 95% (from 8,000 to 400 bytes/txn) and makes no detectable difference to throughput.",
 		"Bottleneck: with fpw=on, WAL flushes (95% utilized); with fpw=off, CPU (95% utilized).",
-		"Risk: with fpw=off, 1 of 2 power cuts left a database that did not start or could not be read; " +
-			"with fpw=on, all data was correct after 2 power cuts, of which 1 tore pages. Tested in crash trials of under 200 operations.",
+		"With fpw=off, 1 of 5 crashes left the database unable to start or read.",
+		"With fpw=on, all data was correct after 5 crashes, of which 1 tore pages.",
 		"The window does not cover whole checkpoint cycles with fpw=on, so WAL volume and recovery time differ from their long-run averages. " +
 			"No checkpoint began in time; set window.limit=0 to wait longer, or add --estimate.",
 		"More seeds are needed for commit p99, where an interval is wider than its value; try --seeds 10.",
@@ -104,10 +104,11 @@ func summarizeRuns(t *testing.T, f Factor, throughputs ...[]float64) *Result {
 }
 
 func TestHeadlineUsesTheTablesFigures(t *testing.T) {
-	// The ratio of the medians is +4.0%, and the median of the paired changes +3.0%.
+	// The ratio of the medians is +4.0%, and the median of the paired changes only +3.0%.
 	r := summarizeRuns(t, Vary("fill", "80", "90"), []float64{990, 1000, 1020}, []float64{1019, 1040, 1050.6})
-	require.Contains(t, r.Summary[0], "raises throughput by 3% ")
-	require.Contains(t, r.Tables()[0].Rows[1][1], "\n+3% ")
+	require.Contains(t, r.Summary[0], "raises throughput by 4% (from 1,000 to 1,040 txn/s)")
+	require.Contains(t, r.Tables()[0].Rows[1][1], "\n+4% ")
+	require.Equal(t, "1,040 +4%", r.Brief(0, 80).Table.Rows[1][1])
 
 	r = summarizeRuns(t, Vary("fill", "80", "90"), []float64{0}, []float64{7000})
 	require.Contains(t, r.Summary[0], "raises throughput from 0 to 7,000 txn/s")
@@ -127,7 +128,8 @@ func TestHeadlineNamesAPeak(t *testing.T) {
 
 func TestTrialsThatTearNothingAreNotTested(t *testing.T) {
 	r := summarizeRuns(t, Vary("disk.sector", "8192"), []float64{1000})
-	require.Contains(t, r.Summary, "Risk: not tested for torn pages, because 1 power cut tore none (all data was correct). Tested in crash trials of under 200 operations.")
+	require.Equal(t, "not tested", r.Arms[0].Verdict.Text)
+	require.Contains(t, r.Summary, "All data was correct after 2 crashes, but no crash trial tore a page.")
 	require.Contains(t, r.riskTable().Rows[0], "not tested")
 }
 
@@ -145,6 +147,11 @@ func TestValidationComesFromTheComparisons(t *testing.T) {
 		return c
 	}
 
+	sentence := func(all []validated.Comparison) string {
+		text, _ := r.validation(all)
+		return text
+	}
+
 	all := []validated.Comparison{
 		similar(60, -0.118, func(c *validated.Comparison) { c.Blind, c.P99Error = true, 3.08 }),
 		similar(120, 0.03, func(c *validated.Comparison) { c.Bottleneck = "disk" }),
@@ -154,17 +161,17 @@ func TestValidationComesFromTheComparisons(t *testing.T) {
 		similar(100, 0.9, func(c *validated.Comparison) { c.Standby = true }),
 		similar(5000, 0.9, func(*validated.Comparison) {}),
 	}
-	require.Equal(t, "Validation: throughput was off by -12% to +3% from PostgreSQL's in the 2 nearest setups (1 of them in a blind test).", r.validation(all))
+	require.Equal(t, "Validation: throughput was off by -12% to +3% from PostgreSQL's in the 2 nearest setups (1 of them in a blind test).", sentence(all))
 	require.Equal(t, "Validation: throughput was off by +80% from PostgreSQL's in the nearest setup (not a blind test). "+
-		"This study differs in clients.", r.validation(all[2:6]))
+		"This study differs in clients.", sentence(all[2:6]))
 	require.Equal(t, "Errors in all tests: throughput -12% to +90%, p99 -20% to +308%.", r.extremeErrors(all))
 
 	paced := similar(300, 0, func(c *validated.Comparison) { c.Scale, c.WALError = 16, -0.08 })
-	require.Equal(t, r.validation(all), r.validation(append(all, paced)))
+	require.Equal(t, sentence(all), sentence(append(all, paced)))
 	r.plan.Scale, r.Arms[0].Scale, r.Arms[1].Scale = 4, 4, 4
 	require.Equal(t, "Validation: WAL was off by -8% from PostgreSQL's in the nearest scaled-down setup (not a blind test); "+
 		"throughput was off by +3% from PostgreSQL's in the nearest setup (not a blind test). This study differs in scale.",
-		r.validation([]validated.Comparison{all[1], paced}))
+		sentence([]validated.Comparison{all[1], paced}))
 }
 
 func TestOneSeedShowsNoSmallDifference(t *testing.T) {
@@ -202,7 +209,8 @@ func TestEffectThatDependsOnAChoiceIsARange(t *testing.T) {
 	// No other view shows one end of the range as the result.
 	require.Contains(t, fmt.Sprint(r.Tables()), "+2% to +55%")
 	require.Contains(t, fmt.Sprint(r.Brief(25, 80).Table), "+2% to +55%")
-	require.Contains(t, fmt.Sprint(r.overview().TradeOffs), "+2% to +55%")
+	require.Contains(t, fmt.Sprint(r.overview().Changes), "+2% to +55%")
+	require.InDelta(t, 1020, r.plottedFigure(r.Arms[1], Throughput).Low, 0.1)
 	require.Contains(t, r.leaders(), "is fastest (+2% to +55%)")
 }
 
@@ -219,17 +227,7 @@ func TestWALThatIsNotPostgreSQLsIsWithheld(t *testing.T) {
 	require.NotContains(t, fmt.Sprint(r.Tables(), r.Brief(25, 80)), "10,500")
 }
 
-func TestCSVShowsDamageByTheFinalPowerCut(t *testing.T) {
-	r := summarizeRuns(t, Vary("fpw", "on", "off"), []float64{1000}, []float64{1000})
-	r.Arms[1].Points[0].Outcome = Refused
-	r.summarize()
-
-	var csv strings.Builder
-	require.NoError(t, r.WriteCSV(&csv))
-	require.Regexp(t, `,damage\n.*,\n.*,1 of 1 power cut left a database that did not start`, csv.String())
-}
-
-func TestBriefCutsNoArmAndNoWarning(t *testing.T) {
+func TestBriefHasEveryArmAndFewWords(t *testing.T) {
 	for _, arms := range []int{1, 2, 6, 12, 40} {
 		var labels []string
 		var throughputs [][]float64
@@ -238,18 +236,13 @@ func TestBriefCutsNoArmAndNoWarning(t *testing.T) {
 		}
 		r := summarizeRuns(t, Vary("fill", labels...), throughputs...)
 		r.VoidedBy = []string{"fsync = off"}
-		for _, a := range r.Arms {
-			a.WholeCycles = true // as without --duration; the note on a shorter window may overflow the screen
-		}
+		r.summarize()
 
-		b := r.Brief(23, 80)
-		text := strings.Join(slices.Concat(b.Setup, []string{""}, b.Answer, []string{""}), "\n")
+		b := r.Brief(71, 80)
+		notes := strings.Join(b.Notes, "\n")
 		require.Len(t, b.Table.Rows, arms)
-		if arms <= 6 {
-			require.LessOrEqual(t, strings.Count(text, "\n")+2+arms, 23, text)
-		}
-		for _, part := range []string{"\nServer", "\nRisk: with fsync = off", "\nValidation: "} {
-			require.Contains(t, text, part)
-		}
+		require.LessOrEqual(t, len(strings.Fields(notes)), 71)
+		require.Contains(t, b.Notes[0], "fsync = off lets a power cut corrupt this server")
+		require.Contains(t, notes, "\nServer")
 	}
 }

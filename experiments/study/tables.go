@@ -88,8 +88,10 @@ func (r *Result) armTables() []compare.Table {
 
 // measured returns those of the metrics that have a name and a value in some arm, and are not withheld.
 func (r *Result) measured(metrics []Metric) []Metric {
-	return slices.DeleteFunc(slices.Clone(metrics), func(m Metric) bool { return m.Name == "" || !r.has(m.Key) || r.withholds(m.Key) })
+	return slices.DeleteFunc(slices.Clone(metrics), func(m Metric) bool { return !r.shows(m) })
 }
+
+func (r *Result) shows(m Metric) bool { return m.Name != "" && r.has(m.Key) && !r.withholds(m.Key) }
 
 func (r *Result) has(key string) bool {
 	return slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Metrics[key].N > 0 })
@@ -99,27 +101,14 @@ func (r *Result) has(key string) bool {
 func (r *Result) Table(title string, metrics ...Metric) compare.Table {
 	t := r.newTable(title)
 	for _, m := range metrics {
-		// The header has the unit, unless some figure is better read in a larger one.
-		header, cellUnit := m.Name+"\n"+m.Unit, ""
-		for _, a := range r.Arms {
-			if _, unit := inNaturalUnit(a.Metrics[m.Key].Estimate, m.Unit); unit != m.Unit {
-				header, cellUnit = m.Name+"\n", m.Unit
-			}
-		}
-
+		header, cellUnit := r.columnHeader(m)
 		r.addColumn(&t, header, func(a *Arm) string {
 			s := a.Metrics[m.Key]
 			cell := formatCell(s.Estimate, cellUnit)
-			if a.Withheld[m.Key] != "" {
-				return "withheld"
-			} else if m.Key == Recovery && s.N == 0 && len(a.Points) > 0 {
-				return "refused"
-			} else if a.isUnbounded(m.Key) {
-				return "unbounded"
-			} else if cliff := a.cliffCell(m.Key); cliff != "" {
-				return cliff
-			} else if s.N > 0 && s.N < r.Seeds {
-				cell += fmt.Sprintf(" (n=%d)", s.N)
+			if text := a.inPlaceOfFigure(m.Key); text != "" {
+				return text
+			} else if seeds := a.fewerSeeds(m.Key); seeds != "" {
+				cell += " (" + seeds + ")"
 			}
 			if s.Difference != nil {
 				difference := formatDifference(s, cellUnit)
@@ -132,6 +121,31 @@ func (r *Result) Table(title string, metrics ...Metric) compare.Table {
 		})
 	}
 	return t
+}
+
+// columnHeader puts a metric's unit into the header, unless some figure is better read in a larger one. The cells then need it.
+func (r *Result) columnHeader(m Metric) (header, cellUnit string) {
+	for _, a := range r.Arms {
+		if _, unit := inNaturalUnit(a.Metrics[m.Key].Estimate, m.Unit); unit != m.Unit {
+			return m.Name + "\n", m.Unit
+		}
+	}
+	return m.Name + "\n" + m.Unit, ""
+}
+
+// inPlaceOfFigure returns what tables say if a metric has no single figure, and otherwise "".
+func (a *Arm) inPlaceOfFigure(key string) string {
+	switch {
+	case a.Withheld[key] != "":
+		return "withheld"
+	case key == Recovery && (a.failedRecovery() != "" || a.Metrics[key].N == 0 && len(a.Points) > 0):
+		return cmp.Or(a.failedRecovery(), "refused")
+	case a.Metrics[key].N == 0:
+		return "-"
+	case a.isUnbounded(key):
+		return "unbounded"
+	}
+	return a.cliffCell(key)
 }
 
 func (r *Result) riskTable() compare.Table {
@@ -152,9 +166,7 @@ func (r *Result) riskTable() compare.Table {
 			return fmt.Sprintf("%d\n%s-%s%%", count, FormatNumber(100*low), FormatNumber(100*high))
 		})
 	}
-	if r.Estimate == nil {
-		r.addColumn(&t, "measured\nruns failed", func(a *Arm) string { return fmt.Sprintf("%d of %d", a.FailedPoints(), len(a.Points)) })
-	}
+	r.addColumn(&t, "verdict of\nall runs", func(a *Arm) string { return a.Verdict.Text })
 	return t
 }
 
@@ -199,7 +211,7 @@ func (r *Result) simulationNotes() []string {
 		legend = "Values are from one seed, so there are no confidence intervals."
 	}
 	if len(r.Arms) > 1 {
-		legend += " Below each is the paired difference from the first arm; ~ marks one that may be noise."
+		legend += " Below each is its change from the first arm; ~ marks one that may be noise."
 	}
 	notes := []string{legend}
 	if r.has(Throughput) && !r.has(PageReadP50) {
@@ -245,7 +257,10 @@ func (r *Result) Describe() string {
 			text += ", " + kv.Key + "=" + kv.Value
 		}
 	}
-	return text + r.describeFaults()
+	for _, step := range r.study.Faults {
+		text += "; " + plan.FaultText(step)
+	}
+	return text
 }
 
 // DescribeRuns says in one sentence what the study's runs were for.
@@ -255,22 +270,4 @@ func (r *Result) DescribeRuns() string {
 		phrases = append(phrases, fmt.Sprint(c.Runs, " ", c.Purpose))
 	}
 	return "Runs: " + format.List(phrases) + "."
-}
-
-// title is Describe without the windows and settings.
-func (r *Result) title() string {
-	runs := format.Plural(r.Seeds, "seed") + " each"
-	if r.Estimate != nil {
-		runs = "estimated"
-	} else if cycles := r.describeCycles(); cycles != "" {
-		runs += "; " + cycles
-	}
-	return fmt.Sprintf("%s: %s, %s%s", r.Scenario, format.Plural(len(r.Arms), "arm"), runs, r.describeFaults())
-}
-
-func (r *Result) describeFaults() (text string) {
-	for _, step := range r.study.Faults {
-		text += "; " + plan.FaultText(step)
-	}
-	return text
 }

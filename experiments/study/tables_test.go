@@ -26,9 +26,9 @@ func TestFiguresHaveSupportedDigitsAndNaturalUnits(t *testing.T) {
 		return stats.Estimate{Median: median, Low: median - margin, High: median + margin, N: 3}
 	}
 	require.Equal(t, "2.65 min", formatCell(stats.Median([]float64{158_941}), "ms"))
-	require.Equal(t, "7,900 ±2%", formatCell(interval(7938, 150), ""))
+	require.Equal(t, "7,940 ±2%", formatCell(interval(7938, 150), ""))
 	require.Equal(t, "7,940 ±0.1%", formatCell(interval(7938, 1), ""))
-	require.Equal(t, "from 850 ms to 1.2 s", formatFromTo(interval(850, 1), interval(1234, 200), "ms"))
+	require.Equal(t, "from 850 ms to 1.23 s", formatFromTo(interval(850, 1), interval(1234, 200), "ms"))
 
 	for want, change := range map[string]stats.Estimate{
 		"~0% ±0.4":      interval(-0.01, 0.4),

@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 )
@@ -31,80 +32,94 @@ func tailAgrees(smaller []*Point, larger *Point) bool {
 	return !slices.ContainsFunc(smaller, func(p *Point) bool { return !withinFactor(p.Metrics[TxnP99], larger.Metrics[TxnP99], tailTolerance) })
 }
 
-// needsLargerSize reports whether p99 is still unsettled at the sizes before that of a task.
+func planLargerSizes(d *description) []alternatives.Alternative {
+	own := d.stated[0].plan
+	if d.SkipAlternatives || !slices.ContainsFunc(own.Runs, func(r plan.Run) bool { return r.Scale > 0 && r.Number("rate") > 0 }) {
+		return nil
+	}
+	return alternatives.LargerSizes(own)
+}
+
+// runLargerSize runs a task if p99 is still unsettled at the sizes before it.
 // It asks for their runs itself, so the answer does not depend on which tasks have finished.
-func (q *queue) needsLargerSize(ctx context.Context, t task) (bool, error) {
+func (q *queue) runLargerSize(ctx context.Context, t task) error {
 	own := q.study.stated[0].arms[t.arm]
 	var smaller []*Point
 	for seed := range uint64(q.study.Seeds) {
-		p, err := q.simulate(ctx, own.run, q.study.FirstSeed+seed, false)
+		p, err := q.measure(ctx, task{batch: q.study.stated[0], arm: t.arm, seed: q.study.FirstSeed + seed}, own.run, false)
 		if err != nil {
-			return false, err
+			return err
 		}
 		smaller = append(smaller, &p)
 	}
 	if !own.tailDependsOnScale(smaller) {
-		return false, nil
+		return nil
 	}
 
 	for _, b := range q.study.derived[:slices.Index(q.study.derived, t.batch)] {
 		if b.Role != alternatives.LargerSize || b.Skipped {
 			continue
 		}
-		p, err := q.simulate(ctx, b.arms[t.arm].run, t.seed, true)
+		p, err := q.measure(ctx, t, b.arms[t.arm].run, true)
 		if err != nil || tailAgrees(smaller, &p) {
-			return false, err
+			return err
 		}
 		smaller = []*Point{&p}
 	}
-	return true, nil
+	return q.runPoint(ctx, t)
 }
 
-// settleTail takes the arm's p99 latency from the largest size that it needed, and withholds it if that did not settle it.
-func (a *Arm) settleTail() {
+// settleTail returns the largest size that the arm's p99 latency needed, or nil if its own points give it.
+func (a *Arm) settleTail() (largest *Arm, isSettled bool) {
 	if !a.tailDependsOnScale(a.Points) {
-		return
+		return nil, true
 	}
 
-	const remedy = " (--duration measures at full size)"
-	reason, smaller := "scaling down shortens the queues at a fixed rate, and no larger size was simulated"+remedy, a.Points
-	for i, larger := range a.largerSizes {
+	smaller := a.Points
+	for _, larger := range a.further[alternatives.LargerSize] {
+		if len(larger.Points) == 0 {
+			break
+		}
 		agrees := tailAgrees(smaller, larger.Points[0])
-		if agrees && i == 0 { // its own points have more seeds
-			return
+		if agrees && largest == nil { // its own points have more seeds
+			return nil, true
 		}
 
-		a.tail, smaller = larger, larger.Points
+		largest, smaller = larger, larger.Points
 		if agrees || larger.Scale <= 1 {
-			return
+			return largest, true
 		}
-		reason = fmt.Sprintf("scaling down shortens the queues at a fixed rate, and it had not settled with the server divided by %.0f%s", larger.Scale, remedy)
 	}
-	a.withhold(reason, TxnP99)
+	return largest, false
 }
 
-// source returns the arm whose points give a metric.
-func (a *Arm) source(key string) *Arm {
-	if a.isFromLayers(key) {
-		return a.layers
+func (a *Arm) tailSupplier(key string) (largest *Arm) {
+	if key == TxnP99 {
+		largest, _ = a.settleTail()
 	}
-	if key == TxnP99 && a.tail != nil {
-		return a.tail
-	}
-	return a
+	return largest
 }
 
-// tailSources names the arms whose p99 latency is from a larger size, for the sentence on scaling.
-func (r *Result) tailSources() []string {
-	return r.groupArms(func(a *Arm) string {
-		switch {
-		case a.tail == nil || a.Withheld[TxnP99] != "" || r.withholds(TxnP99):
-			return ""
-		case a.tail.Scale <= 1:
-			return "transaction p99 is from one run at full size"
-		}
-		return fmt.Sprintf("transaction p99 is from one run divided by %.0f", a.tail.Scale)
-	})
+func (a *Arm) withholdUnsettledTail([]*Arm) {
+	largest, isSettled := a.settleTail()
+	reason := "no larger size was simulated"
+	if largest != nil {
+		reason = fmt.Sprintf("it had not settled with the server divided by %.0f", largest.Scale)
+	}
+	if !isSettled {
+		a.withhold("scaling down shortens the queues at a fixed rate, and "+reason+" (--duration measures at full size)", TxnP99)
+	}
+}
+
+func (a *Arm) tailNote() string {
+	switch largest, _ := a.settleTail(); {
+	case largest == nil || a.Withheld[TxnP99] != "":
+		return ""
+	case largest.Scale <= 1:
+		return "transaction p99 is from one run at full size"
+	default:
+		return fmt.Sprintf("transaction p99 is from one run divided by %.0f", largest.Scale)
+	}
 }
 
 // addCliff notes if the p99 of a histogram lies on a cliff: about 1% of the requests meet a stall, so a small error

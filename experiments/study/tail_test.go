@@ -12,6 +12,7 @@ import (
 
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
 )
@@ -61,10 +62,10 @@ func TestTailIsTakenFromTheSizeAtWhichItSettles(t *testing.T) {
 	} {
 		a := armWith(64, c.own...)
 		for i, p99 := range c.larger {
-			a.largerSizes = append(a.largerSizes, armWith([]float64{16, 4, 1}[i], p99))
+			a.further[alternatives.LargerSize] = append(a.further[alternatives.LargerSize], armWith([]float64{16, 4, 1}[i], p99))
 		}
 
-		a.summarize(a)
+		summarizeArms([]*Arm{a})
 		assert.Equal(t, c.want, a.Metrics[TxnP99].Median, c.name)
 		assert.Equal(t, c.want == 0, a.Withheld[TxnP99] != "", c.name)
 	}
@@ -125,7 +126,7 @@ func TestP99OnACliffIsARange(t *testing.T) {
 	}
 	r.summarize()
 
-	assert.Equal(t, "80 ms to 3 s", r.briefCell(r.Arms[0], latencyMetrics[2]))
+	assert.Equal(t, "80 ms to 3 s", briefCell(r, r.Arms[0], latencyMetrics[2]))
 	assert.False(t, r.Arms[1].differs(r.Arms[0], TxnP99), "both sides of one cliff")
 	assert.True(t, r.Arms[2].differs(r.Arms[0], TxnP99))
 	assert.Contains(t, strings.Join(r.Summary, "\n"), "A range of transaction p99 spans p98 to p99.5")
@@ -147,7 +148,8 @@ func TestSummaryMentionsADipAfterCheckpoints(t *testing.T) {
 
 		r := resultWithFigures(t, "design=local", nil)
 		addSteadinessMetrics(r.Arms[0].Points[0].Metrics, m)
-		return shortestAnswer(r)
+		r.summarize()
+		return strings.Join(r.Summary, "\n")
 	}
 
 	assert.Contains(t, summary(0), "Throughput dips 88% below its mean after a checkpoint begins.")
@@ -159,13 +161,13 @@ func TestSmallChangeHasEnoughDigits(t *testing.T) {
 	assert.Equal(t, "from 2,660 to 2,840 txn/s", formatFromTo(from, to, "txn/s"))
 }
 
-func TestChangeThatIsNotOfTheMediansSaysSo(t *testing.T) {
+func TestChangeIsThatOfTheMedians(t *testing.T) {
 	describe := func(before, after []float64) string {
 		r := summarizeRuns(t, Vary("fpw", "on", "off"), before, after)
 		return newEffect(throughputMetrics[0], r.pairs(0, 1)).String()
 	}
 
 	assert.Equal(t, "raises throughput by 10% (from 2,000 to 2,200 txn/s)", describe([]float64{1990, 2000, 2010}, []float64{2189, 2200, 2211}))
-	assert.Equal(t, "raises throughput by 10% seed by seed (medians from 2,000 to 2,180 txn/s)",
+	assert.Equal(t, "raises throughput by 9% (from 2,000 to 2,180 txn/s)",
 		describe([]float64{1900, 2000, 2100}, []float64{2090, 2180, 2310}))
 }

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/stats"
@@ -31,23 +32,24 @@ const (
 	quietSettings = "keys=50 clients=1 rate=200 pool.pages=64 vacuum.nap=0s disk.profile=fast checkpoint.lag=0s checkpoint.target=0 window=cycles"
 )
 
-// quietRun is the result of a policy on a quiet server. Its times are seconds on the policy's clock.
-type quietRun struct {
-	Failure *Trial // if the server stopped, as after a panic; the other fields are then 0
+// Keys of the metrics of a quiet server, whose times are seconds on the policy's clock.
+const (
+	uptimeSeconds       = "uptime_s"
+	firstUnprotected    = "first_unprotected_write_s"
+	imagesPerCheckpoint = "images_per_checkpoint" // in the window at the end; 0 if that had no whole cycle
+	eventsPerCheckpoint = "events_per_checkpoint"
+)
 
-	Uptime           float64
-	Unprotected      int     // page writes that redo could not have repaired
-	FirstUnprotected float64 // the time of the first of those
-	Images           float64 // per checkpoint in the window at the end; 0 if that had no whole cycle
-
-	EventsPerCheckpoint float64
+func planQuietServer(d *description) []alternatives.Alternative {
+	return d.planForArms(alternatives.QuietServer, "a quiet server, for limits of time", func(a *Arm) bool { return d.Crashes > 0 && a.run.HasPolicy() })
 }
 
-// measureUptime gives a policy that has protected every page write so far its runs on a quiet server. own is the arm's point with the first seed.
-func (q *queue) measureUptime(ctx context.Context, a *Arm, own Point) error {
+// runQuietServer gives a policy that has protected every page write so far two points: after its start, and after months.
+func (q *queue) runQuietServer(ctx context.Context, t task) error {
+	a, own, err := q.firstPoint(ctx, t)
 	looksSafe := own.UnprotectedWrites != nil && *own.UnprotectedWrites == 0 && own.Problem == ""
-	if q.study.Crashes == 0 || !a.run.HasPolicy() || !looksSafe || own.Unsettled != "" {
-		return nil
+	if err != nil || !a.run.HasPolicy() || !looksSafe || own.Unsettled != "" {
+		return err
 	}
 
 	// The server's checkpoints, or else PostgreSQL's default ones.
@@ -65,67 +67,64 @@ func (q *queue) measureUptime(ctx context.Context, a *Arm, own Point) error {
 	}
 	quiet.Plan.Seed = own.Seed
 
-	young, err := q.runQuietServer(ctx, quiet, 0)
+	young, err := q.measureQuietServer(ctx, quiet, 0)
 	old := young
-	if err == nil && young.Failure == nil {
-		old, err = q.runQuietServer(ctx, quiet, int(min(quietCheckpoints, mostQuietEvents/young.EventsPerCheckpoint)))
+	if err == nil && young.Problem == "" {
+		old, err = q.measureQuietServer(ctx, quiet, int(min(quietCheckpoints, mostQuietEvents/young.Metrics[eventsPerCheckpoint])))
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		t.batch.arms[t.arm].run.Config = quiet
+		q.addPoints(t.batch.arms[t.arm], &young, &old)
 	}
-
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	a.young, a.old, a.QuietFailure = &young, &old, old.Failure
-	return nil
+	return err
 }
 
-// runQuietServer measures a window after so many checkpoint intervals.
-func (q *queue) runQuietServer(ctx context.Context, c describe.Config, checkpoints int) (quietRun, error) {
+// measureQuietServer measures a window after so many checkpoint intervals. If the server stops, the point has only its Trial.
+func (q *queue) measureQuietServer(ctx context.Context, c describe.Config, checkpoints int) (Point, error) {
 	warmup := time.Duration(checkpoints) * quietInterval
 	c.Set("warmup", fmt.Sprintf("%dms", warmup.Milliseconds()))
 
-	return q.uptimes.once(q.Journal, "uptime "+c.Plan.String(), func() (quietRun, error) {
+	return q.points.once(q.Journal, "uptime "+c.Plan.String(), func() (Point, error) {
 		u, err := runner.Probe(bench.Probe{}, c.Scenario, c.Plan, q.simulatorOptions(ctx))
 		if errors.As(err, new(bench.RunFailure)) {
-			return quietRun{Failure: &Trial{Seed: c.Plan.Seed, Plan: c.Plan.String(), Outcome: Refused, Problem: err.Error()}}, ctx.Err()
+			return Point{Trial: Trial{Seed: c.Plan.Seed, Plan: c.Plan.String(), Outcome: Refused, Problem: err.Error()}}, ctx.Err()
 		} else if err = cmp.Or(ctx.Err(), err); err != nil {
-			return quietRun{}, err
+			return Point{}, err
 		}
 
-		run := quietRun{
-			Uptime:              u.End.Seconds() * c.Number(setting.PolicyClockKey),
-			Unprotected:         int(u.Counters[setting.UnprotectedWrites]),
-			FirstUnprotected:    float64(u.Counters[setting.FirstUnprotected]),
-			EventsPerCheckpoint: float64(u.Events) / float64(u.End/quietInterval),
+		p := Point{Trial: Trial{Seed: c.Plan.Seed, UnprotectedWrites: new(int(u.Counters[setting.UnprotectedWrites]))}}
+		p.Metrics = map[string]float64{
+			uptimeSeconds:       u.End.Seconds() * c.Number(setting.PolicyClockKey),
+			firstUnprotected:    float64(u.Counters[setting.FirstUnprotected]),
+			eventsPerCheckpoint: float64(u.Events) / float64(u.End/quietInterval),
 		}
 		if u.WholeCycles && u.Checkpoints > 0 {
-			run.Images = float64(u.Images) / float64(u.Checkpoints)
+			p.Metrics[imagesPerCheckpoint] = float64(u.Images) / float64(u.Checkpoints)
 		}
-		return run, nil
+		return p, nil
 	})
 }
 
-// uptimeVerdict says what went wrong on the quiet server, or returns "".
-func (a *Arm) uptimeVerdict() string {
-	switch {
-	case a.old == nil:
-	case a.old.Failure != nil:
-		return "unsafe on a server that runs for long, because " + a.old.Failure.Problem
-	case a.old.Unprotected > 0:
-		return "unsafe after " + formatUptime(a.old.FirstUnprotected) + " of uptime, because the policy then leaves page writes without an image"
+// quietServer returns the arm's point after months on a quiet server, or an empty one.
+func (a *Arm) quietServer() Point {
+	if quiet := a.finished(alternatives.QuietServer); quiet != nil {
+		return *quiet.Points[1]
 	}
-	return ""
+	return Point{}
 }
 
 // withholdUptimeDependent withholds the figures of a policy that logs more or fewer images once it has run for long.
-func (a *Arm) withholdUptimeDependent() {
-	if a.old == nil || a.young.Images == 0 || a.old.Images == 0 || withinFactor(a.young.Images, a.old.Images, 1/(1-figures.LeastMove)) {
+func (a *Arm) withholdUptimeDependent([]*Arm) {
+	old := a.quietServer().Metrics
+	if old[imagesPerCheckpoint] == 0 {
 		return
 	}
 
-	a.withholdAll(fmt.Sprintf("they depend on the uptime: a quiet server logged page images at a rate of %s per checkpoint at first, but %s after %s",
-		formatSingle(a.young.Images), formatSingle(a.old.Images), formatUptime(a.old.Uptime)))
+	atFirst := a.finished(alternatives.QuietServer).Points[0].Metrics[imagesPerCheckpoint]
+	if atFirst > 0 && !withinFactor(atFirst, old[imagesPerCheckpoint], 1/(1-figures.LeastMove)) {
+		a.withholdAll(fmt.Sprintf("they depend on the uptime: a quiet server logged page images at a rate of %s per checkpoint at first, but %s after %s",
+			formatSingle(atFirst), formatSingle(old[imagesPerCheckpoint]), formatUptime(old[uptimeSeconds])))
+	}
 }
 
 // formatUptime prints one digit, so that similar arms can share a sentence.

@@ -72,10 +72,11 @@ func nearest(arms []*Arm, all []validated.Comparison, respects []likeness) (case
 
 // validation gives the error of the setups that are nearest to the arms, among those that were compared with a
 // real server. A scaled-down study begins with those that were scaled down too. An estimate has its own sentence.
-func (r *Result) validation(all []validated.Comparison) string {
+// brief has only the errors.
+func (r *Result) validation(all []validated.Comparison) (text, brief string) {
 	arms := r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 && a.Withheld[Throughput] == "" })
 	if r.Estimate != nil || r.withholds(Throughput) || len(all) == 0 || len(arms) == 0 {
-		return ""
+		return "", ""
 	}
 
 	// The clients of most scaled-down comparisons were paced, so those have no error of throughput.
@@ -83,9 +84,10 @@ func (r *Result) validation(all []validated.Comparison) string {
 	scaled := slices.DeleteFunc(slices.Clone(all), func(c validated.Comparison) bool { return c.Scale <= 1 })
 	decideVolume := slices.DeleteFunc(slices.Clone(likenesses), func(l likeness) bool { return l.name != "workload" && l.name != "storage" })
 
-	text := "Validation: "
+	text, brief = "Validation: ", "."
 	if cases, _ := nearest(arms, scaled, decideVolume); r.plan.Scale > 1 && len(cases) > 0 && !r.withholds(WALBytes) {
-		text += describeComparisons(cases, "WAL", "nearest scaled-down setup", func(c validated.Comparison) float64 { return c.WALError }) + "; "
+		errors, source := describeComparisons(cases, "nearest scaled-down setup", func(c validated.Comparison) float64 { return c.WALError })
+		text, brief = text+"WAL was off by "+errors+source+"; ", ", WAL by "+errors+"."
 	}
 
 	cases, differences := nearest(arms, slices.DeleteFunc(slices.Clone(all), paced), likenesses)
@@ -93,14 +95,16 @@ func (r *Result) validation(all []validated.Comparison) string {
 	if !slices.ContainsFunc(cases, func(c validated.Comparison) bool { return !c.RatioOnly }) {
 		figure = "the throughput relative to no double-write buffer"
 	}
-	text += describeComparisons(cases, figure, "nearest setup", func(c validated.Comparison) float64 { return c.ThroughputError })
+	errors, source := describeComparisons(cases, "nearest setup", func(c validated.Comparison) float64 { return c.ThroughputError })
+	text += figure + " was off by " + errors + source + "."
 	if len(differences) > 0 {
-		return text + ". This study differs in " + format.List(differences) + "."
+		text += " This study differs in " + format.List(differences) + "."
 	}
-	return text + "."
+	return text, "Validation on real servers: " + figure + " was off by " + errors + brief
 }
 
-func describeComparisons(cases []validated.Comparison, figure, setups string, errorOf func(validated.Comparison) float64) string {
+// describeComparisons returns the range of their errors, and the words that say where those come from.
+func describeComparisons(cases []validated.Comparison, setups string, errorOf func(validated.Comparison) float64) (errorRange, source string) {
 	var errors []float64
 	var servers []string
 	blind := 0
@@ -123,8 +127,7 @@ func describeComparisons(cases []validated.Comparison, figure, setups string, er
 	if blind == count {
 		method = "a blind test"
 	}
-	return fmt.Sprintf("%s was off by %s from %s in the %s (%s)", figure, describe.FormatRange(errors, formatError),
-		strings.Join(slices.Compact(servers), " or "), setups, method)
+	return describe.FormatRange(errors, formatError), fmt.Sprintf(" from %s in the %s (%s)", strings.Join(slices.Compact(servers), " or "), setups, method)
 }
 
 // extremeErrors gives the extreme errors of all setups, because similar ones are too few to bound them.

@@ -48,11 +48,7 @@ func (r *Result) warnAboutPoints(a *Arm) {
 	if i := slices.IndexFunc(a.Points, (*Point).unexplained); i >= 0 {
 		r.warn("%s: the run with seed %d failed without a torn page: %s", a.Name, a.Points[i].Seed, a.Points[i].Problem)
 	}
-	torn := map[Outcome]int{}
 	for _, p := range a.Points {
-		if p.tore() {
-			torn[p.Outcome]++
-		}
 		for _, capability := range p.Lost {
 			r.warn("%s: a wrapper loses %s", a.Name, capability)
 		}
@@ -64,17 +60,6 @@ func (r *Result) warnAboutPoints(a *Arm) {
 		}
 		if p.Metrics[Errors] > 0 && !a.run.HasFaults() {
 			r.warn("%s: clients saw timeouts or errors although no fault was injected; see %s", a.Name, Errors)
-		}
-	}
-	for _, o := range []Outcome{Refused, Corrupt, RuleBroken} {
-		inRiskTable := a.Risk != nil && a.Risk.Outcomes[o].Count > 0
-		switch {
-		case torn[o] == 0 || inRiskTable:
-		case a.run.HasFaults():
-			r.warn("%s: %d of %d runs ended %s after the injected faults and the final power cut",
-				a.Name, torn[o], len(a.Points), o.label())
-		default:
-			r.warn("%s: in %d of %d runs the final power cut tore pages and ended %s", a.Name, torn[o], len(a.Points), o.label())
 		}
 	}
 	const largeCountingError = 0.1
@@ -114,9 +99,13 @@ func (r *Result) warnAboutEqualLevels(factor int) {
 	}
 }
 
-// sameMeasurements reports whether two arms have the same figures and the same damage.
+// sameMeasurements reports whether two arms have the same figures and the same damage, also in their further runs.
 // Whether a harmless crash trial tore a page is chance, so that does not count.
 func sameMeasurements(a, b *Arm) bool {
-	return slices.EqualFunc(a.Points, b.Points, func(p, q *Point) bool { return maps.Equal(p.Metrics, q.Metrics) }) &&
-		slices.EqualFunc(a.trials, b.trials, func(s, t Trial) bool { return s.Outcome == t.Outcome || !s.Outcome.harms() && !t.Outcome.harms() })
+	sameDamage := func(s, t Trial) bool { return s.Outcome == t.Outcome || !s.Outcome.harms() && !t.Outcome.harms() }
+	samePoint := func(p, q *Point) bool {
+		return maps.Equal(p.Metrics, q.Metrics) && sameDamage(p.Trial, q.Trial) && countUnprotected(p.Trial) == countUnprotected(q.Trial)
+	}
+	sameRuns := func(own, others []*Arm) bool { return slices.EqualFunc(own, others, sameMeasurements) }
+	return slices.EqualFunc(a.Points, b.Points, samePoint) && slices.EqualFunc(a.trials, b.trials, sameDamage) && maps.EqualFunc(a.further, b.further, sameRuns)
 }

@@ -75,6 +75,7 @@ func Measure(x *dbrun.Run, opt Instruments) error {
 	m.TransactionLatency, m.CommitLatency, m.PageReadLatency = scenario.NewHistogram(), scenario.NewHistogram(), scenario.NewHistogram()
 	m.ByType, m.Counters, m.Histograms = map[string]uint64{}, map[string]uint64{}, map[string]*hdrhistogram.Histogram{}
 	m.RootWaits = map[string]time.Duration{}
+	x.Settings.Compute.Auto.Policy.SkipInsertOnly = x.Window.SpreadVacuum
 	m.visible.byPage = map[page.ID]int{}
 	m.metrics = scenario.Metrics{Counters: m.Counters, Histograms: m.Histograms, Committed: m.committed, Logged: m.logged, WALDiffers: m.walDiffers}
 	x.Env.Metrics, x.EndsByClock = &m.metrics, true
@@ -159,6 +160,9 @@ func (m *meter) WriterOpened(machine host.Machine, w dbrun.OpenedWriter) {
 	case m.ended && !m.Recovered:
 		m.Recovered, m.Recovery = true, m.World.Now()-m.QuietAt
 	case !m.ready:
+		if m.Window.SpreadVacuum && w.Engine != nil && m.Settings.Compute.Auto.Naptime > 0 {
+			machine.Go("vacuum", func() { m.vacuumEachCycle(machine, w.Engine) })
+		}
 		machine.Go("setup", func() {
 			for m.Topology.Ready != nil && !m.Topology.Ready() {
 				machine.Sleep(10 * time.Millisecond)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
 	"tornpage/engine/wal"
 	"tornpage/faults"
 )
@@ -99,6 +101,18 @@ func (m *meter) checkpointBegan() {
 	if now >= c.stopFrom {
 		c.reached = true
 		m.World.Stop()
+	}
+}
+
+// vacuumEachCycle stands in for the autovacuums of tables that only get inserts. Those become rarer and larger as the
+// tables grow, so no window averages them out. In the long run they reach each page once, in a later cycle than its inserts.
+func (m *meter) vacuumEachCycle(machine host.Machine, e *compute.Engine) {
+	const pollsPerNap = 16
+	for vacuumed := m.cycles.cycleAt; ; machine.Sleep(m.Settings.Compute.Auto.Naptime / pollsPerNap) {
+		if vacuumed != m.cycles.cycleAt {
+			vacuumed = m.cycles.cycleAt
+			e.VacuumInsertOnlyTables()
+		}
 	}
 }
 

@@ -182,6 +182,7 @@ type Window struct {
 	// WarmupTransactions run before Warmup begins, so that tables have the same age at any throughput.
 	WarmupTransactions uint64
 	Vacuumed           bool // the bulk load ends with a vacuum of every table
+	SpreadVacuum       bool // tables that only get inserts are vacuumed as each cycle begins
 }
 
 func readMeasure(v *Values) bool {
@@ -209,5 +210,7 @@ func ReadWindow(v *Values) Window {
 		WarmupTransactions: uint64(param("warmup.transactions", "transactions that run before the time of warmup begins").Int(0, 0, 1<<40)),
 		Vacuumed: v.Param("load.vacuum", "vacuum the tables after their load; off: rows are as INSERT or sql.init left them, "+
 			"so their first reads set hint bits").In(Measured).Bool(true),
+		SpreadVacuum: param("vacuum.spread", "vacuum the tables that only get inserts as each checkpoint cycle begins, "+
+			"so that a short window contains the average cost of their rare vacuums").Bool(false),
 	}
 }

@@ -5,16 +5,18 @@ package report
 type Overview struct {
 	Sentence string
 
-	Risk      string // what power cuts did
+	Evidence  []string // for the arms' verdicts
 	RiskLevel RiskLevel
 
+	// The chart is Scatter or, for two arms, the bars of Changes.
+	Scatter    *Scatter
 	ChartTitle string
-	TradeOffs  []TradeOff
+	Changes    []Change
 
 	Findings, Caveats, Warnings []string
 }
 
-// RiskLevel is the worst thing that is known about the data of any arm.
+// RiskLevel is the worst thing that is known about the data of some arms.
 type RiskLevel string
 
 // The risk levels.
@@ -24,14 +26,7 @@ const (
 	DataKept         RiskLevel = "kept"
 )
 
-// TradeOff is how one arm differs from the baseline.
-type TradeOff struct {
-	Name      string
-	LosesData bool
-	Changes   []Change
-}
-
-// Change is one bar of a TradeOff.
+// Change is how one metric of an arm differs from the baseline.
 type Change struct {
 	Name, Text string
 	Percent    float64 // its magnitude

@@ -22,6 +22,7 @@ type ConfigFlag struct {
 	files   []string
 	config  pgconf.Config
 	inFiles []pgconf.Parameter // without those of the command line
+	warned  []string
 }
 
 // Add declares the flag.
@@ -36,6 +37,7 @@ func (f *ConfigFlag) Add(c *cobra.Command) {
 // parameter that has no effect.
 func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add func([]faults.KV) ([]string, error)) error {
 	respell(*set, factors)
+	f.config = pgconf.Config{}
 	if len(f.files) == 0 && !needsTranslation(*set, factors) {
 		return nil
 	}
@@ -48,7 +50,7 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 		return fmt.Errorf("--config: %w", err)
 	}
 	if len(parameters) == 0 && len(f.files) > 0 {
-		a.Warn("--config: found no parameters in %s", strings.Join(f.files, ", "))
+		f.warn(a, "--config: found no parameters in %s", strings.Join(f.files, ", "))
 	}
 	f.inFiles = slices.Clone(parameters)
 	defaults := pgconf.FileDefaults
@@ -73,9 +75,17 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	}
 	f.warnIgnored(a, inapplicable)
 	for _, note := range slices.Concat(notes, f.config.Notes) {
-		a.Warn("%s", note)
+		f.warn(a, "%s", note)
 	}
 	return deriveLevels(varied, parameters, set)
+}
+
+// warn gives each warning once, although a study may apply the files to each of its arms.
+func (f *ConfigFlag) warn(a *App, format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(f.warned, text) {
+		f.warned = append(f.warned, text)
+		a.Warn("%s", text)
+	}
 }
 
 func (f *ConfigFlag) warnIgnored(a *App, inapplicable []string) {
@@ -99,7 +109,7 @@ func (f *ConfigFlag) warnIgnored(a *App, inapplicable []string) {
 		if len(f.files) == 0 {
 			flag = "--set"
 		}
-		a.Warn(flag+": ignored %s without effect here: %s", format.Plural(len(ignored), "parameter"), strings.Join(ignored, ", "))
+		f.warn(a, flag+": ignored %s without effect here: %s", format.Plural(len(ignored), "parameter"), strings.Join(ignored, ", "))
 	}
 }
 

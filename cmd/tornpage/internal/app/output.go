@@ -21,7 +21,7 @@ import (
 // Flags with these names are outputs in every command. There are two exceptions:
 // --out is a file in export, calibrate and experiment, and validate's --resume is a directory.
 var (
-	outputFileFlags = []string{"benchstat", "coverprofile", "csv", "html", "results", "resume", "trace"}
+	outputFileFlags = []string{"benchstat", "coverprofile", "csv", "html", "results", "resume", "svg", "trace"}
 	outputDirFlags  = []string{"out", "plans"}
 )
 

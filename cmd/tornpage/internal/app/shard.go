@@ -32,7 +32,7 @@ func (s *ShardFlag) Add(c *cobra.Command) {
 // ResultFlags lists, for each command with --shard, the flags that affect its result.
 var ResultFlags = map[string][]string{
 	"hunt":   {"seed", "seeds", "set", "no-faults", "strategy"},
-	"study":  {"config", "vary", "set", "fault", "duration", "warmup", "seed", "seeds", "crashes"},
+	"study":  {"config", "arm", "vary", "axes", "set", "fault", "duration", "warmup", "seed", "seeds", "crashes"},
 	"claims": {"short", "seed", "sensitivity"},
 }
 
@@ -72,7 +72,7 @@ func (a *App) JournalFor(c *cobra.Command, shard ShardFlag, file, job string) (*
 	} else if file == "" {
 		return nil, Usage(errors.New("--shard needs a file for its results"), "add --resume FILE, with a different file for each shard")
 	}
-	for _, name := range []string{"html", "csv", "benchstat", "plans"} {
+	for _, name := range []string{"html", "svg", "csv", "benchstat", "plans"} {
 		if c.Flags().Changed(name) {
 			return nil, Usage(fmt.Errorf("--%s needs the results of all shards", name), "give it to tornpage merge instead")
 		}

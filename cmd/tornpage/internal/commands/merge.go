@@ -34,6 +34,7 @@ the exit code is then 64. The shards and merge must use the same executable.`,
 		RunE: func(c *cobra.Command, files []string) error { return merge(a, c, files) },
 	}
 	c.Flags().String("html", "", "study, claims: write an offline report to `FILE`")
+	c.Flags().String("svg", "", "study: write the chart of one metric against another to `FILE`")
 	c.Flags().String("csv", "", "study: write one row per arm to `FILE`")
 	c.Flags().String("benchstat", "", "study: write every run to `FILE` in Go's benchmark format")
 	c.Flags().String("plans", "", "study: write the plan of every run to `DIR`")

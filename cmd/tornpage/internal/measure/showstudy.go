@@ -3,7 +3,6 @@ package measure
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
@@ -15,19 +14,16 @@ import (
 
 const (
 	studyWidth = 80 // columns of a study's text output
-	studyLines = 23 // with the blank line after the table and the next step, a screen of 25
+	noteWords  = 71 // after the table; with the next step, at most 80
 	columnGap  = 2
 	widestCell = 26 // longer text is folded
 )
 
 func showStudyResult(a *app.App, r *study.Result, verbose bool) (err error) {
-	switch {
-	case a.JSON:
+	if a.JSON {
 		err = a.PrintJSON(r)
-	case verbose:
-		printStudy(a, r)
-	default:
-		printBrief(a, r.Brief(studyLines, studyWidth))
+	} else {
+		printStudy(a, r, verbose)
 	}
 	for _, w := range r.Warnings {
 		a.Warn("%s", format.Wrap("", "", w, studyWidth-len("warning: ")))
@@ -35,17 +31,20 @@ func showStudyResult(a *app.App, r *study.Result, verbose bool) (err error) {
 	return err
 }
 
-func printBrief(a *app.App, b study.Brief) {
-	fmt.Fprintf(a.Out, "%s\n\n%s\n\n", strings.Join(b.Setup, "\n"), strings.Join(b.Answer, "\n"))
-	a.PrintTable(b.Table)
-}
-
-func printStudy(a *app.App, r *study.Result) {
+func printStudy(a *app.App, r *study.Result, verbose bool) {
 	printFolded := func(paragraphs ...string) {
 		for _, p := range paragraphs {
 			fmt.Fprintln(a.Out, format.Wrap("", "", p, studyWidth))
 		}
 	}
+	brief := r.Brief(noteWords, studyWidth)
+	printFolded(brief.Answer, "")
+	printWholeTable(a, brief.Table)
+	if !verbose {
+		printFolded(brief.Notes...)
+		return
+	}
+
 	printFolded(r.Describe(), r.DescribeServer(), "")
 	tables := r.Tables()
 	if r.Baseline != nil {
@@ -56,12 +55,16 @@ func printStudy(a *app.App, r *study.Result) {
 	fmt.Fprintln(a.Out)
 	for _, whole := range tables {
 		for _, t := range splitColumns(whole, len(r.Arms[0].Settings)) {
-			for rows := range slices.Chunk(t.Rows, app.MaxRows) {
-				a.PrintTable(compare.Table{Title: t.Title, Header: t.Header, Right: t.Right, Rows: rows})
-			}
+			printWholeTable(a, t)
 		}
 	}
 	printFolded(append(r.Notes(), r.DescribeRuns())...)
+}
+
+func printWholeTable(a *app.App, t compare.Table) {
+	for rows := range slices.Chunk(t.Rows, app.MaxRows) {
+		a.PrintTable(compare.Table{Title: t.Title, Header: t.Header, Right: t.Right, Rows: rows})
+	}
 }
 
 // splitColumns divides a table into tables that fit studyWidth. Each repeats the columns

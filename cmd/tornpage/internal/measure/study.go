@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -27,15 +29,15 @@ import (
 // studyOptions holds the flags of the study command.
 type studyOptions struct {
 	study.Study
-	vary, set, faults           []string
-	duration, warmup, memory    string
-	diskMemory, crashes         string
-	clearCache, verbose         bool
-	jobs                        int
-	csv, html, benchstat, plans string
-	resume                      string
-	shard                       app.ShardFlag
-	config                      app.ConfigFlag
+	vary, arms, set, faults          []string
+	duration, warmup, memory         string
+	diskMemory, crashes              string
+	clearCache, verbose              bool
+	jobs                             int
+	csv, html, svg, benchstat, plans string
+	resume                           string
+	shard                            app.ShardFlag
+	config                           app.ConfigFlag
 }
 
 func StudyCommand(a *app.App) *cobra.Command {
@@ -44,9 +46,10 @@ func StudyCommand(a *app.App) *cobra.Command {
 		Use:   "study SCENARIO",
 		Short: "Compare the speed, WAL volume and risk of settings or designs",
 		Long: `Runs every combination of the varied settings (an arm) with the same seeds, at
-calibrated costs. Prints the server that it simulated, what changed, what each arm
-risks, the nearest known error and one table. --verbose adds latencies, costs and
-bottlenecks, each with a 95% confidence interval.
+calibrated costs, or the arms that --arm lists. Prints the answer, and a table
+with a verdict for each arm: safe, loses data, refuses to start, or not tested.
+A plan that replays the damage goes to failures/. --verbose adds latencies, costs
+and bottlenecks, each with a 95% confidence interval. --svg draws the trade-off.
 
 Without --duration, the server's data, memory and checkpoint cycle are scaled down
 together, and whole cycles are measured once the tables are in their steady state.
@@ -68,6 +71,7 @@ Exit codes: 0 finished, 1 a check failed in a run without torn pages,
 2 interrupted, 64 refused.`,
 		Example: `  tornpage study local/tpcc --vary fpw=on,off --vary checkpoint.time=1s,10s,60s --seeds 5 --html fpw.html
   tornpage study local/tpcb --config cloud-gp3 --vary fpw=on,off
+  tornpage study local/tpcb --arm 'stock:' --arm 'lz4: wal_compression=lz4' --arm 'off: fpw=off' --svg fpw.svg
   tornpage study local/sysbench --config hardware.conf --config postgresql.conf --vary fpw=on,off
   tornpage study quorum/tpcb --vary quorum.scheme=4/6,3/3 --fault 'at 2s for 1s zone b down'
   tornpage study local/sysbench --vary design=local,mirrored,quorum --vary clients=8,64,512
@@ -122,6 +126,7 @@ func clearLoadCache(a *app.App) error {
 func (o *studyOptions) addFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringArrayVar(&o.vary, "vary", nil, "compare the values of a setting, as `KEY=A,B,...`; repeatable")
+	f.StringArrayVar(&o.arms, "arm", nil, "compare an option with settings of its own, as `'NAME: KEY=VALUE ...'`; repeatable")
 	f.StringArrayVar(&o.set, "set", nil, "fix a setting in all arms, as `KEY=VALUE`; repeatable")
 	f.StringArrayVar(&o.faults, "fault", nil, "inject a plan `STEP`, timed from the start of the measurement window; repeatable")
 	f.IntVar(&o.Seeds, "seeds", study.DefaultSeeds, "runs per arm")
@@ -138,6 +143,8 @@ func (o *studyOptions) addFlags(c *cobra.Command) {
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "print every table and note, instead of one screen")
 	f.StringVar(&o.csv, "csv", "", "write one row per arm to `FILE`")
 	f.StringVar(&o.html, "html", "", "write an offline report with charts to `FILE`")
+	f.StringVar(&o.svg, "svg", "", "write the chart of one metric against another to `FILE`")
+	f.StringSliceVar(&o.Axes, "axes", nil, "the metrics of that chart, as `X,Y` (default WAL,recovery)")
 	f.StringVar(&o.benchstat, "benchstat", "", "write every run to `FILE` in Go's benchmark format")
 	f.StringVar(&o.plans, "plans", "", "write the plan of every run and failed crash trial to `DIR`, for replay")
 	f.StringVar(&o.resume, "resume", "", "store finished runs in `FILE`, and reuse those already there")
@@ -157,7 +164,7 @@ func (o *studyOptions) parse(a *app.App, scenario string) (opt study.Options, er
 	if err := cmp.Or(o.parseCrashes(), o.parseSettings()); err != nil {
 		return opt, app.Usage(err, help)
 	}
-	if err := o.config.Apply(a, &o.Settings, o.Factors, o.AddDefaults); err != nil {
+	if err := o.applyConfig(a); err != nil {
 		return opt, app.Usage(err, help)
 	}
 	if o.Server, err = o.config.Server(); err != nil {
@@ -274,7 +281,9 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	if result == nil && ctx.Err() == nil { // only the surveys showed how far the server can be scaled down
 		return o.refuse(err, opt)
 	}
+	var replayable string
 	if finished > 0 && result != nil {
+		replayable = o.saveEvidence(a, result)
 		if err := errors.Join(o.writeFiles(result, command), showStudyResult(a, result, o.verbose)); err != nil {
 			return err
 		}
@@ -287,12 +296,14 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	case result.Failed():
 		a.Next("%s --plans plans, then tornpage replay on the failed run's plan", command)
 		return app.Ended(app.ExitViolation)
+	case replayable != "" && o.html == "":
+		a.Next("tornpage replay %s, or add --verbose", app.QuoteFile(replayable))
 	case o.html != "":
 		a.Next("open %s", app.QuoteFile(o.html))
 	case o.verbose || a.JSON:
 		a.Next("add --html study.html for charts, or --plans DIR to replay a run")
 	default:
-		a.Next("add --verbose for all tables and notes, or --html study.html")
+		a.Next("add --verbose for more, or --html study.html")
 	}
 	return nil
 }
@@ -317,14 +328,34 @@ func (o *studyOptions) writeFiles(r *study.Result, command string) (err error) {
 	if o.plans != "" {
 		err = errors.Join(err, writeStudyPlans(o.plans, r))
 	}
+	write(o.svg, r.WriteSVG)
 	if err != nil {
-		return app.Unknown(err, "choose another place for the output")
+		return app.Unknown(err, "choose another place for the output, or other --axes for a chart")
 	}
 	return nil
 }
 
-// writeStudyPlans writes armA-seedS.plan for each point, armA-crashS.plan for each failed crash
-// trial, and armA-quietS.plan for a failed long run of a policy. Arms are numbered from 1, in the order of the table. An
+// saveEvidence saves the plan of each verdict that has one, and returns the first file.
+func (o *studyOptions) saveEvidence(a *app.App, r *study.Result) (first string) {
+	for _, arm := range r.Arms {
+		if arm.Verdict.Plan == "" {
+			continue
+		}
+
+		name := strings.Join(strings.FieldsFunc(arm.Name, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }), "-")
+		stem, err := outfile.WriteFailure(filepath.Join(cmp.Or(o.plans, "failures"), fmt.Sprintf("study-%.60s", name)), outfile.Text(arm.Verdict.Plan), nil, nil)
+		if err != nil {
+			a.Warn("the plan of %s was not saved: %v; --plans DIR chooses another place", arm.Name, err)
+			continue
+		}
+		arm.Verdict.PlanFile = stem + ".plan"
+		first = cmp.Or(first, arm.Verdict.PlanFile)
+	}
+	return first
+}
+
+// writeStudyPlans writes armA-seedS.plan for each point, and armA-crashS.plan for each failed crash
+// trial. Arms are numbered from 1, in the order of the table. An
 // estimate has checkN.plan for each of its checks in place of points.
 func writeStudyPlans(dir string, r *study.Result) (err error) {
 	if r.Estimate != nil {
@@ -347,9 +378,6 @@ func writeStudyPlans(dir string, r *study.Result) (err error) {
 			for _, t := range arm.Risk.Failures {
 				write("crash", t)
 			}
-		}
-		if arm.QuietFailure != nil {
-			write("quiet", *arm.QuietFailure)
 		}
 	}
 	return err

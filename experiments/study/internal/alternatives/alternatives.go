@@ -37,6 +37,8 @@ const (
 	Assumption                // the summary gives its answer beside the study's own
 	LargerSize                // it shows whether p99 latency at a fixed rate has settled, and runs only until it has
 	HiddenLimits              // it shows whether a user's design behaves differently at a much larger size
+	LayerCycles               // it covers whole cycles of the pageservers
+	QuietServer               // it shows an image policy months of uptime
 )
 
 // For returns the alternatives to the choices in a plan. Their number does
@@ -57,9 +59,6 @@ func For(p plan.Plan) (all []Alternative) {
 	}
 	if choosesWindows && slices.ContainsFunc(servers, describe.Server.AssumesFlushTime) {
 		all = append(all, slowerFlushes(p))
-	}
-	if !p.Choices.Estimate && slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 && r.Number("rate") > 0 }) {
-		all = append(all, largerSizes(p)...)
 	}
 	return all
 }
@@ -88,9 +87,9 @@ func SmallerScale(p plan.Plan, role Role) Alternative {
 	return a
 }
 
-// largerSizes returns the plan at 4, 16 and 64 times its size, up to the full one, and as far as that is affordable.
+// LargerSizes returns the plan at 4, 16 and 64 times its size, up to the full one, and as far as that is affordable.
 // Smaller steps would move p99 latency too little to show that it is still rising.
-func largerSizes(p plan.Plan) (all []Alternative) {
+func LargerSizes(p plan.Plan) (all []Alternative) {
 	const sizes, step = 3, 4
 	const mostStatements = 8e6 // for two arms; about 90 CPU-seconds
 	budget, scale := mostStatements/float64(min(len(p.Runs), 2)), p.Scale
@@ -116,23 +115,6 @@ func largerSizes(p plan.Plan) (all []Alternative) {
 		all = append(all, a)
 	}
 	return all
-}
-
-// ForHiddenLimits returns the plan at the largest affordable size, if a user's design in it can have limits that only a larger run would reach.
-func ForHiddenLimits(p plan.Plan) []Alternative {
-	if !slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 && r.IsOutside() && !r.HasPolicy() }) {
-		return nil
-	}
-
-	sizes := largerSizes(p)
-	largest := sizes[0]
-	for _, a := range sizes {
-		if !a.Skipped {
-			largest = a
-		}
-	}
-	largest.Role, largest.Change = HiddenLimits, "a larger size, for limits in your design"
-	return []Alternative{largest}
 }
 
 // AgeInput names the input on which the figures of tables that still change depend.

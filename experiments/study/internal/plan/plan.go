@@ -55,6 +55,9 @@ func Make(servers []describe.Server, c Choices) (Plan, error) {
 			r.chooseWindow()
 			r.chooseWarmup(scalable, p.Steady, c.Age)
 		}
+		if p.Steady && r.FollowsCycles() && slices.ContainsFunc(scalable, hasCostlyVacuums) {
+			r.SetDefault("vacuum.spread", "on")
+		}
 		if slices.ContainsFunc(servers, describe.Server.IsOutside) { // in all arms, so that their tables are equally old
 			r.awaitSettling()
 		}

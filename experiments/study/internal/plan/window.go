@@ -116,6 +116,14 @@ func reachSteadyState(servers []describe.Server, scale float64) bool {
 	return !all(servers, endsBeforeSteadyState) && affordAgeing(servers, scale)
 }
 
+// hasCostlyVacuums reports whether the vacuums of tables that only get inserts log enough page images to
+// make a window depend on how many of them it contains. In the long run they log one for each new page.
+func hasCostlyVacuums(s describe.Server) bool {
+	const leastShare = 0.05
+	l, cycle := s.Load, s.CycleWrites()
+	return s.IsOn("fpw") && s.LogsHints() && cycle > 0 && l.Growth.Appended > leastShare*(l.RecordBytes+l.ImageBytes(cycle)/cycle)
+}
+
 // timeFor predicts how long so many writing transactions take.
 func timeFor(l describe.Load, writes float64) time.Duration {
 	return time.Duration(1000*writes/l.Rate+1) * time.Millisecond

@@ -1,0 +1,207 @@
+package study
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
+	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/internal/format"
+)
+
+// Safety is what a crash does to an arm's data.
+type Safety string
+
+// The results of a verdict.
+const (
+	Safe           Safety = "safe"
+	LosesData      Safety = "loses data"
+	RefusesToStart Safety = "refuses to start" // or fails to read a damaged page
+	NotTested      Safety = "not tested"
+)
+
+// Verdict is the one statement on an arm's safety, from all of its runs. Every output has its Text.
+type Verdict struct {
+	Result   Safety `json:"result"`
+	Text     string `json:"text"`     // such as "safe in 23 crashes" or "unsafe: loses data"
+	Crashes  int    `json:"crashes"`  // the crash trials, and the power cuts that end the measured runs
+	Evidence string `json:"evidence"` // one line
+	// Plan replays the damage, if a run showed some. PlanFile is for the caller that saves it.
+	Plan     string `json:"plan,omitempty"`
+	PlanFile string `json:"plan_file,omitempty"`
+}
+
+func (a *Arm) isUnsafe() bool {
+	return a.Verdict.Result == LosesData || a.Verdict.Result == RefusesToStart
+}
+
+// crashes returns every run of the arm that ended with a crash. The crash trials come first, because they replay fastest.
+func (a *Arm) crashes() []Trial {
+	crashes, points := slices.Clone(a.trials), a.Points
+	if larger := a.finished(alternatives.HiddenLimits); larger != nil {
+		points = slices.Concat(points, larger.Points)
+	}
+	for _, p := range points {
+		if a.estimate == nil {
+			crashes = append(crashes, p.Trial)
+		}
+	}
+	return crashes
+}
+
+// judge sets the arm's verdict. Damage that a run showed comes first, and then damage that
+// follows from the settings or from a policy's answers, which a few crashes can miss.
+func (a *Arm) judge(voidedBy []string) {
+	v := Verdict{Crashes: len(a.crashes())}
+	if v.Result, v.Evidence, v.Plan = a.observedDamage(); v.Result == "" {
+		v.Result, v.Evidence = a.predictedDamage(voidedBy)
+	}
+	if v.Result == "" {
+		v.Result, v.Evidence = a.judgeUnharmed()
+	}
+
+	a.Verdict, a.Verdict.Text = v, string(v.Result)
+	if a.isUnsafe() {
+		a.Verdict.Text = "unsafe: " + a.Verdict.Text
+	} else if v.Result == Safe {
+		a.Verdict.Text = "safe in " + countCrashes(v.Crashes)
+	}
+}
+
+// countCrashes has no thousands separator, which would need quotes in CSV.
+func countCrashes(n int) string {
+	if n == 1 {
+		return "1 crash"
+	}
+	return fmt.Sprint(n, " crashes")
+}
+
+var consequences = map[Outcome]string{
+	Corrupt:    "silently left wrong data",
+	RolledBack: "lost the newest acknowledged commits",
+	Refused:    "left the database unable to start or read",
+	RuleBroken: "broke a storage rule without serving wrong data",
+}
+
+func (o Outcome) harms() bool { return consequences[o] != "" }
+
+// observedDamage describes the worst outcome of the arm's runs, and returns the plan of one that had it.
+func (a *Arm) observedDamage() (result Safety, evidence, plan string) {
+	crashes := a.crashes()
+	for _, o := range []Outcome{Corrupt, RolledBack, Refused, RuleBroken} {
+		harmed := slices.DeleteFunc(slices.Clone(crashes), func(t Trial) bool { return t.Outcome != o })
+		if len(harmed) == 0 {
+			continue
+		}
+
+		evidence = fmt.Sprintf("%d of %s %s", len(harmed), countCrashes(len(crashes)), consequences[o])
+		switch first := harmed[0]; {
+		case first.Server != "" && first.Server != scenario.WriterName:
+			evidence += " on " + first.Server
+		case a.run.HasFaults() && !slices.Contains(a.trials, first): // either may have done the damage
+			evidence += ", after the injected faults"
+		}
+		if !slices.ContainsFunc(harmed, func(t Trial) bool { return !t.TornByKill }) {
+			evidence += ", by a kill during a page write"
+		}
+		return map[Outcome]Safety{Corrupt: LosesData, RolledBack: LosesData, Refused: RefusesToStart, RuleBroken: a.afterTornPage()}[o], evidence, harmed[0].Plan
+	}
+
+	if quiet := a.quietServer(); quiet.Problem != "" {
+		problem, _, _ := strings.Cut(quiet.Problem, "\n")
+		return RefusesToStart, "a server that ran for long stopped: " + problem, quiet.Plan
+	}
+	return "", "", ""
+}
+
+// afterTornPage returns what follows if nothing repairs a torn page.
+func (a *Arm) afterTornPage() Safety {
+	if a.run.IsOn("checksums") {
+		return RefusesToStart
+	}
+	return LosesData
+}
+
+// predictedDamage returns the damage that no crash happened to do, or nothing.
+func (a *Arm) predictedDamage(voidedBy []string) (result Safety, evidence string) {
+	quiet, unprotected := a.quietServer(), countUnprotected(a.crashes()...)
+	switch {
+	case len(voidedBy) > 0:
+		return LosesData, "the setting " + strings.Join(voidedBy, " and ") + " lets a power cut corrupt this server"
+	case a.commitsAsynchronously():
+		return LosesData, "a crash loses the commits that were acknowledged before their flush"
+	case a.losesCommitsAtFailover():
+		return LosesData, "a failover loses the commits that the standby has not received"
+	case !a.canTearPages() || a.mayHaveWrapper():
+	case a.run.HasPolicy() && unprotected > 0:
+		return a.afterTornPage(), format.Plural(unprotected, "page write") + " had no image to repair a tear"
+	case countUnprotected(quiet.Trial) > 0:
+		return a.afterTornPage(), "page writes have no image after " + formatUptime(quiet.Metrics[firstUnprotected]) + " of uptime"
+	case !a.outside() && a.omitsImages() && a.run.Has(protection.Key):
+		return a.afterTornPage(), "nothing repairs a page that a power cut or a kill tears"
+	}
+	return "", ""
+}
+
+// mayHaveWrapper reports whether a policy always writes pages without an image, and yet survived many torn ones.
+// Something else may then protect them, such as a wrapper of the disk.
+func (a *Arm) mayHaveWrapper() bool {
+	const fewestRepairs = 5
+	isAlwaysUnprotected := !slices.ContainsFunc(a.trials, func(t Trial) bool { return countUnprotected(t) == 0 })
+	return a.run.HasPolicy() && a.Risk != nil && a.Risk.Outcomes[Repaired].Count >= fewestRepairs && isAlwaysUnprotected
+}
+
+// judgeUnharmed says whether the crashes, none of which did damage, have tested the arm.
+func (a *Arm) judgeUnharmed() (result Safety, evidence string) {
+	crashes := a.crashes()
+	correct := "all data was correct after " + countCrashes(len(crashes))
+	switch {
+	case a.noTrials != "":
+		return NotTested, "no crash trials ran; a warning says why"
+	case a.Risk == nil:
+		return NotTested, "no crash trials ran; --crashes 20 runs them"
+	case !a.overwritesPages():
+		return Safe, correct
+	case !a.Risk.Tested:
+		return NotTested, correct + ", but no crash trial tore a page"
+	case a.canTearPages() && a.mayHaveWrapper():
+		return NotTested, correct + ", but the policy leaves page writes without an image"
+	}
+
+	torn := slices.DeleteFunc(crashes, func(t Trial) bool { return t.Outcome != Repaired })
+	return Safe, fmt.Sprintf("%s, of which %d tore pages", correct, len(torn))
+}
+
+// countUnprotected adds up the page writes that redo could not have repaired.
+func countUnprotected(runs ...Trial) (writes int) {
+	for _, t := range runs {
+		if t.UnprotectedWrites != nil {
+			writes += *t.UnprotectedWrites
+		}
+	}
+	return writes
+}
+
+// evidence returns a sentence for each group of arms with one of the results. It names the plan's file once that is saved.
+func (r *Result) evidence(results ...Safety) (sentences []string) {
+	for _, result := range results {
+		for _, phrase := range r.groupArms(func(a *Arm) string {
+			switch {
+			case a.Verdict.Result != result:
+				return ""
+			case a.Verdict.PlanFile != "":
+				return a.Verdict.Evidence + " (" + a.Verdict.PlanFile + ")"
+			}
+			return a.Verdict.Evidence
+		}) {
+			sentences = append(sentences, format.Capitalize(phrase)+".")
+		}
+	}
+	return sentences
+}
+
+func (r *Result) allEvidence() []string {
+	return r.evidence(LosesData, RefusesToStart, NotTested, Safe)
+}

@@ -1,0 +1,92 @@
+package study
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestVerdicts(t *testing.T) {
+	repaired := []Trial{{Outcome: Repaired}}
+	for _, c := range []struct {
+		settings       string
+		trials         []Trial
+		measured       Outcome
+		text, evidence string
+	}{
+		{"", repaired, Intact, "safe in 2 crashes", "of which 1 tore pages"},
+		{"", nil, Repaired, "not tested", "--crashes 20"},
+		{"", repaired, Refused, "unsafe: refuses to start", "1 of 2 crashes"},
+		{"", []Trial{{Outcome: Refused}}, Corrupt, "unsafe: loses data", "1 of 2 crashes silently"},
+		{"", []Trial{{Outcome: Refused, TornByKill: true}}, Intact, "unsafe: refuses to start", "by a kill"},
+		{"", []Trial{{Outcome: RuleBroken}}, Intact, "unsafe: refuses to start", "broke a storage rule"},
+		{"fpw=off", repaired, Intact, "unsafe: refuses to start", "nothing repairs"},
+		{"fpw=off checksums=off", repaired, Intact, "unsafe: loses data", "nothing repairs"},
+		{"fpw=off disk.sector=8KiB kill.torn-writes=off", []Trial{{Outcome: Intact}}, Intact, "not tested", "no crash trial tore"},
+		{"synchronous_commit=off", repaired, Intact, "unsafe: loses data", "before their flush"},
+	} {
+		r := resultWithFigures(t, "design=local "+c.settings, nil)
+		a := r.Arms[0]
+		a.trials, a.Points[0].Outcome = c.trials, c.measured
+		r.summarize()
+		assert.Equal(t, c.text, a.Verdict.Text, c)
+		assert.Contains(t, a.Verdict.Evidence, c.evidence, c)
+	}
+}
+
+func TestEveryOutputHasTheVerdicts(t *testing.T) {
+	figures := map[string][]float64{WALBytes: {2000, 800, 400}, Recovery: {100, 200, 300}}
+	r := resultWithFigures(t, "design=local", figures, Vary("fill", "80", "90", "100"))
+	r.Arms[1].trials = nil
+	r.Arms[2].Points[0].Trial = Trial{Outcome: Corrupt, Plan: "the plan"}
+	r.summarize()
+	require.Equal(t, "the plan", r.Arms[2].Verdict.Plan)
+
+	var html, csv, svg strings.Builder
+	require.NoError(t, r.WriteHTML(&html, ""))
+	require.NoError(t, r.WriteCSV(&csv))
+	require.NoError(t, r.WriteSVG(&svg))
+	encoded, err := json.Marshal(r)
+	require.NoError(t, err)
+
+	for _, output := range []string{html.String(), csv.String(), svg.String(), string(encoded), fmt.Sprint(r.Brief(0, 80).Table)} {
+		assert.Regexp(t, `(?s)safe in 2 crashes.*not tested.*unsafe: loses data`, output)
+	}
+	assert.Contains(t, html.String(), svg.String())
+	assert.Contains(t, r.answer(), "leaving out 1 unsafe arm")
+}
+
+func TestFigureFromFewerSeedsSaysSo(t *testing.T) {
+	r := summarizeRuns(t, Vary("fill", "80", "90"), []float64{1000, 1000, 1000}, []float64{1000, 1000, 1000})
+	for seed := range 3 {
+		r.Arms[0].Points[seed].Metrics[Recovery] = 100
+		r.Arms[1].Points[seed].Metrics[Recovery] = 118
+	}
+	delete(r.Arms[1].Points[2].Metrics, Recovery)
+	r.summarize()
+
+	assert.Contains(t, r.answer(), "raises recovery by 18% in 2 of 3 seeds")
+	assert.Equal(t, "118 +18%\n2 of 3 seeds", briefCell(r, r.Arms[1], costMetrics[4]))
+}
+
+func TestFrontierOfTheChart(t *testing.T) {
+	figures := map[string][]float64{WALBytes: {2000, 800, 900, 400}, Recovery: {100, 200, 300, 50}, Throughput: {1000, 1000, 3000, 1000}}
+	r := resultWithFigures(t, "design=local", figures, Vary("fill", "70", "80", "90", "100"))
+	r.Arms[3].trials[0].Outcome = Refused // it would beat all others
+	r.summarize()
+
+	for axes, want := range map[string][]int{"WAL,recovery": {1, 0}, "wal_bytes_per_txn,Throughput": {1, 2}} {
+		r.study.Axes = strings.Split(axes, ",")
+		chart, err := r.tradeOffChart()
+		require.NoError(t, err)
+		assert.Equal(t, want, chart.Frontier(), axes)
+	}
+
+	r.study.Axes = []string{"WAL", "network"}
+	_, err := r.tradeOffChart()
+	assert.ErrorContains(t, err, `no figures for the axis "network"; available: throughput, WAL, recovery`)
+}
