@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 	"tornpage/engine/quorum/internal/register"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/wal"
@@ -61,7 +62,8 @@ func (mon *Monitor) Run(m host.Machine) {
 		err := mon.watch(w)
 		if err == nil {
 			err = mon.repair(w)
-			if !errors.Is(err, errIdle) && !errors.Is(err, errRival) {
+			lostRace := errors.Is(err, errRival) || errors.Is(err, objects.ErrPrecondition) // another monitor repairs instead
+			if !errors.Is(err, errIdle) && !lostRace {
 				mon.Report(RebuildEvent{Step: AttemptFailed, Err: err})
 			}
 		}

@@ -190,6 +190,10 @@ func (s *story) reports() string {
 
 	var out strings.Builder
 	for _, e := range s.l.reports {
+		if e.Step == quorum.AttemptFailed {
+			fmt.Fprintf(&out, "monitor: attempt failed: %v\n", e.Err)
+			continue
+		}
 		fmt.Fprintf(&out, "monitor: %s, copies %v, spares %v\n", steps[e.Step], names(e.Copies), names(e.Spares))
 	}
 	s.l.reports = nil
