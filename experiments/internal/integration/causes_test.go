@@ -178,7 +178,9 @@ func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
 		}
 		require.NoError(t, err)
 
-		isExact := report.Cause == "a torn page; the setting fpw=off"
+		// If too few seeds fail for the reruns to decide, the report has no cause, and calls the setting unsafe.
+		isUndecided := report.Cause == "" && strings.Contains(strings.Join(report.Text(story.Brief), "\n"), "unsafe:    fpw=off")
+		isExact := isUndecided || report.Cause == "a torn page; the setting fpw=off"
 		if !isExact {
 			t.Logf("%s%s", faults.Print(plan), strings.Join(report.Text(story.Brief), "\n"))
 		}

@@ -37,7 +37,7 @@ var brokenCells = []struct{ scenario, config, steps, headline, setting string }{
 	{"streaming" + smallWorkload, "standby.sync=off demand=read-your-writes", slowStandby, `on the replica db2: client \d misses its own write`, ""},
 	{"streaming" + smallWorkload, "demand=linearizable-replicas", slowAcks, `^Early read`, ""},
 	{"local/register", "fpw=off restart.stop-loop=on", "", `checksum mismatch`, "fpw=off"},
-	{"remote" + smallWorkload, "demand=durable-disk-loss", "at 50ms for 7ms power-off log-m\nat 51ms disk log-m/log lose", `after the loss of log-m/log\.`, ""},
+	{"remote" + smallWorkload, "demand=durable-disk-loss", "at 50ms for 7ms power-off log-m\nat 51ms disk log-m/log lose", `lost a write that was acknowledged to client \d+\.`, ""},
 	{"remote" + smallWorkload, "demand=read-your-writes", "at 20ms for 300ms link log -> replica delay=20ms", `misses its own write`, ""},
 	{"quorum" + smallWorkload, "demand=linearizable-replicas", "at 20ms for 300ms link db -> replica delay=20ms", `^Stale read of key \d on the replica`, ""},
 	{"failover" + smallWorkload, "synchronous-commit=off demand=linearizable", "at 100ms for 600ms power-off db-m", `lost a write`, "synchronous-commit=off"},

@@ -187,5 +187,5 @@ config standby.pool.pages=256 checkpoint.records=2000 wal.segment=16KiB disk.cac
 seed 4
 at 500ms for 1ms kill db2
 `)
-	assert.Equal(t, "a kill of db2; the setting streaming.like=postgres", s.Cause)
+	assert.Equal(t, `"kill db2"; the setting streaming.like=postgres`, s.Cause)
 }
