@@ -198,7 +198,7 @@ func TestEachIdeaIsShortAndUsesPublicPackages(t *testing.T) {
 	}
 }
 
-func TestFailureNamesTheTornPage(t *testing.T) {
+func TestFailureNamesThePolicy(t *testing.T) {
 	oneLine := func(args string) string {
 		output, code := command(t, args)
 		require.Equal(t, 1, code, output)
@@ -206,10 +206,10 @@ func TestFailureNamesTheTornPage(t *testing.T) {
 	}
 
 	output := oneLine("hunt --shrink 0 --seeds 8 onwrite-once/register")
-	require.Regexp(t, `1 data page is torn|data pages are torn|ends in the middle of page`, output)
+	require.Contains(t, output, "the policy had declined its image")
 
 	output = oneLine("hunt --seeds 1 onwrite-no-skip/register")
-	require.Regexp(t, `checksum mismatch in page \d+`, output)
+	require.Contains(t, output, "set SkipDamaged in the policy")
 }
 
 // The crash trials, and a run of the scaled-down server alone, reach none of these limits.

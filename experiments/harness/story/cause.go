@@ -7,6 +7,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -24,6 +25,9 @@ type cause struct {
 	decisive []int    // those of the steps without any one of which the plan passes
 	isTear   bool     // the plan passes if no page can tear
 	settings []string // as KEY=VALUE
+
+	isDeclined bool // the damaged page was torn, and a user's policy had logged no image of it in time
+	skipHelps  bool // the run passes with SkipDamaged in that policy
 }
 
 // counterfactuals completes the runs of the plan without each of its faults and unsafe settings. It makes
@@ -60,8 +64,15 @@ func (w *watch) counterfactuals(known []run.Counterfactual) ([]run.Counterfactua
 // findCause reads the cause from some counterfactuals. If six disks ignore fsync and
 // three would suffice, none is needed by itself, so it tests the remaining steps together.
 func (w *watch) findCause(all []run.Counterfactual) (c cause) {
+	c.isDeclined = w.first.FollowsPolicy && w.first.Group().Cause == run.TornPageCause
+
 	var others []int
 	for _, one := range all {
+		skips, _ := faults.Lookup(one.Plan.Config, setting.SkipDamagedKey)
+		skipped, _ := faults.Lookup(w.plan.Config, setting.SkipDamagedKey)
+		ownSeedPasses := one.Breach.Result == checkers.Holds || one.Breach == run.Unconfirmed
+		c.skipHelps = c.skipHelps || skips == "on" && skipped != "on" && ownSeedPasses
+
 		switch {
 		case one.Decisive():
 			c.steps.Needed, c.decisive = append(c.steps.Needed, one.Step), append(c.decisive, one.Step)
@@ -104,8 +115,13 @@ func (c cause) describe(record *narrative.Record) string {
 	if len(c.steps.Steps()) > 0 {
 		parts = append(parts, record.DescribeCause(c.steps))
 	}
-	if c.isTear {
+	if c.isDeclined {
+		parts = append(parts, "a torn page, and the policy had declined its image")
+	} else if c.isTear {
 		parts = append(parts, "a torn page")
+	}
+	if c.skipHelps {
+		parts = append(parts, "set SkipDamaged in the policy, with which a rerun passes")
 	}
 	if len(c.settings) == 1 {
 		parts = append(parts, "the setting "+c.settings[0])
