@@ -195,6 +195,9 @@ func (t *Transcript) describe(raw *trace.Event, e *Event) string {
 		return who + " is killed"
 	case trace.Exit, trace.Panic:
 		e.Number = raw.A
+		if hasReturned := raw.Kind == trace.Exit && raw.B == 1; hasReturned {
+			return who + " has finished its work"
+		}
 	case trace.PowerOff:
 		e.IsFault, e.Peer = true, t.Machines[raw.A]
 		return e.Peer + " loses power"
