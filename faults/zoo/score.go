@@ -45,7 +45,7 @@ type Trial struct {
 	Control string        // the last plan that was tainted, and why
 	Small   *Small        `json:",omitempty"`
 	CPU     time.Duration `json:",omitempty"` // of the runs with the bug
-	Reached uint64        `json:",omitempty"` // seeds that ran an edited branch; see Bug.RanEdit
+	Reached uint64        `json:",omitempty"` // seeds that reached the edited code, whether or not the edit changed what ran; see Bug.RanEdit
 }
 
 // Small is the smallest plan that was found to show a bug.

@@ -123,7 +123,7 @@ func showBoard(a *app.App, f *zooFlags, scores []zoo.Score) {
 		if b.Escaped > 0 {
 			seeds += a.Paint(app.Red, fmt.Sprintf(" escaped %d of %d", b.Escaped, b.Trials))
 		}
-		caught := cmp.Or(s.CaughtBy(), a.Paint(app.Red, "nothing")+"; the edited branch ran in "+format.Plural(b.Reached, "seed"))
+		caught := cmp.Or(s.CaughtBy(), a.Paint(app.Red, "nothing"))
 		if b.Apart != "" {
 			caught += "; not counted: " + b.Apart
 		}
