@@ -79,6 +79,9 @@ func (m *incarnation) end() {
 	for len(m.conns) > 0 {
 		m.conns[len(m.conns)-1].hangUp()
 	}
+	for _, f := range m.files { // an open handle would keep a removed file's space
+		f.f.Close()
+	}
 	m.die()
 }
 

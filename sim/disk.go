@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"tornpage/engine/host"
@@ -101,7 +102,10 @@ func (v volume) Open(name string, class host.FileClass, create bool) (host.File,
 	if err != nil {
 		return nil, v.disk.wrap("open", name, err)
 	}
-	return &file{incarnation: v.incarnation, disk: v.disk, f: f, class: class}, nil
+
+	opened := &file{incarnation: v.incarnation, disk: v.disk, f: f, class: class}
+	v.files = append(v.files, opened)
+	return opened, nil
 }
 
 func (v volume) Remove(name string) error {
@@ -283,6 +287,8 @@ func (f *file) Close() error {
 	}
 	f.closed = true
 	f.f.Close()
+	i := slices.Index(f.files, f)
+	f.files = slices.Delete(f.files, i, i+1)
 	return nil
 }
 

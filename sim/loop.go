@@ -174,6 +174,7 @@ func (w *World) do(it sched.Item) {
 		if c.inc != nil && w.paused > 0 && w.postpone(c.inc, it) {
 			return
 		}
+		*w.calls.at(it.Ref) = call{} // a free slot would keep the memory of a process that has died
 		w.calls.free(it.Ref)
 		if c.inc == nil {
 			c.f()

@@ -30,6 +30,7 @@ type incarnation struct {
 	held     []sched.Item
 	room     room
 	writing  []pendingWrite
+	files    []*file // that are open
 }
 
 type listener struct {
