@@ -16,6 +16,8 @@ const (
 	repeatedBytes = 1_500_000_000
 	// quickShare divides both limits for a first attempt, which decides most groups.
 	quickShare = 250
+	// windowOps is how many committed operations porcupine gets at once in a long key group.
+	windowOps = 1000
 )
 
 // repeatedValueError says that a history is well formed, except that a value is
@@ -111,6 +113,7 @@ type repeatedSearch struct {
 	twin      map[int32]int32 // the previous identical unknown write
 	longest   *partialOrder
 
+	goal                  int // the number of committed operations with which an order is accepted
 	stepsLeft, statesLeft int
 }
 
@@ -118,12 +121,9 @@ type repeatedSearch struct {
 func (c *Checker) searchRepeated(root int32, share int) Verdict {
 	keys, members := c.s.members(root)
 	ops := c.projectAll(keys, members)
-	s := &repeatedSearch{
-		Checker: c, keys: keys, twin: map[int32]int32{}, longest: &partialOrder{},
-		stepsLeft: cmp.Or(max(0, c.Options.Steps), repeatedSteps) / share, statesLeft: repeatedBytes / share / (300 + len(ops)/8 + 8*len(keys)),
-	}
+	s, empty := &repeatedSearch{Checker: c, keys: keys, twin: map[int32]int32{}}, &partialOrder{}
 	for _, k := range keys {
-		s.longest.values = append(s.longest.values, c.x.initial[k])
+		empty.values = append(empty.values, c.x.initial[k])
 	}
 	latest := map[string]int32{}
 	for _, o := range ops {
@@ -139,7 +139,7 @@ func (c *Checker) searchRepeated(root int32, share int) Verdict {
 		latest[text] = in.i
 	}
 	switch {
-	case porcupine.CheckOperations(s.model(s.longest), ops):
+	case s.searchWindows(empty, ops), s.search(empty, ops, len(s.committed), share):
 		return holds("linear")
 	case s.stepsLeft < 0:
 		return undecided("linear", nil, "keys %s: porcupine reached its search limit on %d operations, %d of them with unknown outcome; "+
@@ -148,9 +148,53 @@ func (c *Checker) searchRepeated(root int32, share int) Verdict {
 	return s.counterexample()
 }
 
-func (s *repeatedSearch) model(empty *partialOrder) porcupine.Model {
+// search has porcupine extend an order with ops until it has goal committed operations. The result is s.longest.
+func (s *repeatedSearch) search(from *partialOrder, ops []porcupine.Operation, goal, share int) bool {
+	s.longest, s.goal = from, goal
+	s.stepsLeft = cmp.Or(max(0, s.Options.Steps), repeatedSteps) / share
+	s.statesLeft = repeatedBytes / share / (300 + len(ops)/8 + 8*len(s.keys))
+	return porcupine.CheckOperations(s.model(from), ops)
+}
+
+// searchWindows orders a long group piece by piece, because porcupine stores a bit per operation
+// for each state. It never revises an earlier piece, so only its success is a verdict.
+func (s *repeatedSearch) searchWindows(order *partialOrder, ops []porcupine.Operation) bool {
+	if len(s.committed) <= windowOps {
+		return false
+	}
+	later := slices.SortedStableFunc(slices.Values(ops), func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
+
+	// Whatever stays outside a window is called after all within it, so it never has to precede them.
+	var window []porcupine.Operation
+	for entered := 0; ; {
+		for ; len(later) > 0 && entered < order.committed+windowOps; later = later[1:] {
+			window = append(window, later[0])
+			if s.x.h.Ops[later[0].Input.(step).i].Outcome == Committed {
+				entered++
+			}
+		}
+		if len(later) == 0 {
+			return s.search(order, window, len(s.committed), quickShare)
+		}
+
+		// The last operations may depend on some outside the window. Of the others, the later ones only confirm the earlier ones.
+		if !s.search(order, window, order.committed+windowOps*3/4, quickShare) {
+			return false
+		}
+		kept, ordered := s.longest, map[int32]bool{}
+		for kept.committed > order.committed+windowOps/2 {
+			kept = kept.previous
+		}
+		for p := kept; p != order; p = p.previous {
+			ordered[p.last] = true
+		}
+		order, window = kept, slices.DeleteFunc(window, func(o porcupine.Operation) bool { return ordered[o.Input.(step).i] })
+	}
+}
+
+func (s *repeatedSearch) model(from *partialOrder) porcupine.Model {
 	return porcupine.Model{
-		Init: func() any { return empty },
+		Init: func() any { return from },
 		Step: func(state, input, _ any) (bool, any) {
 			next := s.extend(state.(*partialOrder), input.(step))
 			return next != nil, next
@@ -169,8 +213,8 @@ func (s *repeatedSearch) model(empty *partialOrder) porcupine.Model {
 
 // extend appends an operation to an order, or returns nil.
 func (s *repeatedSearch) extend(p *partialOrder, in step) *partialOrder {
-	if p.committed == len(s.committed) {
-		return p // the remaining unknown writes never happened
+	if p.committed == s.goal {
+		return p // the remaining unknown writes never happened, or a later window orders them
 	}
 	if s.stepsLeft--; s.stepsLeft < 0 || s.statesLeft < 0 {
 		s.stepsLeft = -1

@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -55,4 +56,35 @@ func TestRepeatedValuesAgainstAllOrders(t *testing.T) {
 		}
 		require.Equal(t, want, Linear(h, Options{}).Result, h.String())
 	})
+}
+
+// longRegisterHistory has five clients write the values 1 to 5 to one key, and read it. Some writes time out.
+func longRegisterHistory(ops int) *History {
+	h, r := &History{}, rand.New(rand.NewPCG(1, 1))
+	var value uint64
+	for i := range int64(ops) {
+		const spacing = 10 // operation i takes effect at i*spacing
+		o := Op{ID: i + 1, Client: int(i), Kind: Get, Outcome: Committed, OK: true, Keys: []int64{0}, Results: []uint64{value}}
+		o.Call, o.Return = (i+3)*spacing-r.Int64N(25), (i+3)*spacing+1+r.Int64N(25)
+		if r.IntN(2) == 0 {
+			value = 1 + r.Uint64N(5)
+			o.Kind, o.Results, o.Values = Put, nil, []uint64{value}
+		}
+		if o.Kind == Put && i%5000 == 0 {
+			o.Outcome, o.Return = Unknown, Open
+		}
+		h.Ops = append(h.Ops, o)
+	}
+	return h
+}
+
+func TestLongHistoryWithRepeatedValues(t *testing.T) {
+	require.Equal(t, Holds, Linear(longRegisterHistory(100_000), Options{}).Result)
+
+	// A wrong read is found wherever it lies in its window.
+	for at := 990; at < 2200; at += 121 {
+		h := longRegisterHistory(2200)
+		h.Ops[at].Kind, h.Ops[at].Values, h.Ops[at].Results = Get, nil, []uint64{9}
+		require.Equal(t, Broken, Linear(h, Options{SearchOnly: true}).Result, "operation %d", at)
+	}
 }

@@ -92,7 +92,8 @@
 //   - Registers may repeat values. In transactions, each value must be written to a key only once.
 //   - Histories of banks, sets, queues, counters and locks are refused, as are string appends and predicates.
 //   - Both checks are NP-complete, so a search can end undecided. For registers with repeated
-//     values, it does so after 50 million steps or about 1.5 GB for one key. For transactions,
+//     values, it does so after 50 million steps or about 1.5 GB for one key. A long history of them is
+//     searched 1,000 operations at a time, and as a whole only if that finds no order. For transactions,
 //     it can do so when many registers are written without being read first.
 //   - A file has at most 128 MiB, and one event at most 8 MiB.
 //
