@@ -191,7 +191,7 @@ func (c *client) operate(r *host.Rand, conn *db.Conn) bool {
 		return c.move(r, conn)
 	case n < 6:
 		return c.audit(r, conn)
-	case n == 6:
+	case n == 6 && c.mayReadJournal(r):
 		_ = conn.Vacuum(tables[r.N(uint64(len(tables)))].Name) // autovacuum does it too
 	case n == 7 && c.mayReadJournal(r):
 		_ = c.l.CheckTable(conn, tables[r.N(uint64(len(tables)))].Name)
@@ -249,7 +249,7 @@ func (c *client) audit(r *host.Rand, conn *db.Conn) bool {
 // mayReadJournal makes a client's reads of the whole journal rarer as that grows, so that their share of its time stays the same.
 func (c *client) mayReadJournal(r *host.Rand) bool {
 	const rowsPerAudit = 300
-	return !c.Settings.Relaxed || c.Worker == 0 || c.l.ids <= rowsPerAudit || r.Chance(rowsPerAudit, uint64(c.l.ids))
+	return c.Worker == 0 || c.l.ids <= rowsPerAudit || r.Chance(rowsPerAudit, uint64(c.l.ids))
 }
 
 // readAll reads the journal and the balances in one snapshot.
