@@ -35,7 +35,7 @@
 //	F5  A page stays cached over a promotion only if the log shows that it is as the
 //	    new writer would read it.
 //	F6  A writer that lives and does not get to serve loses its place, if another
-//	    instance lives.
+//	    instance lives. If it has never served, its successor gets twice the time.
 //	F7  With several monitors, the writer needs leases from a majority. Each monitor
 //	    enters a new term only after its own last lease has ended, so two majorities
 //	    never overlap in time. A new term needs a majority's pre-vote.

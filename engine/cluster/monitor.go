@@ -18,6 +18,8 @@ type monitor struct {
 	expires  time.Duration
 	seen     []seen
 	served   time.Duration // when the writer served last, or was promoted
+	opening  time.Duration // how long the writer may take to serve; see Config.Opening
+	unproven bool          // the writer has not served since it was promoted
 	named    int           // who has the writer's name
 	turn     int           // of readers
 	missed   bool          // the writer is taken for dead
@@ -31,6 +33,9 @@ type monitor struct {
 	holder       uint32        // the boot of the writer that got the last lease; 0: unknown
 	othersExpire time.Duration // when the leases of all other boots end
 }
+
+// maxOpeningFactor bounds the growth of the time that a promoted instance gets.
+const maxOpeningFactor = 16
 
 // seen is an instance as it was heard of last.
 type seen struct {
@@ -53,6 +58,7 @@ func RunMonitor(m host.Machine, cfg Config) {
 	if o.now.leader >= len(o.addrs) { // the cluster had more instances
 		o.now.leader = nobody
 	}
+	o.opening = o.cfg.Opening
 	// The boot before may have given a lease a moment ago.
 	o.served, o.expires = m.Now(), m.Now()+o.cfg.over()
 	m.Handle(o.cfg.Port, o.receive)
@@ -116,6 +122,7 @@ func (o *monitor) report(i int, in message) {
 func (o *monitor) noteProgress(writer int, in message) {
 	if in.ready {
 		o.rename(writer)
+		o.opening, o.unproven = o.cfg.Opening, false
 	}
 	if in.health == recovering || in.ready && in.health != stalled {
 		o.served = o.m.Now()
@@ -147,7 +154,7 @@ func (o *monitor) expired() bool { return o.m.Now() >= o.expires }
 // fails reports that the writer lives and does not get to serve, and that
 // another instance could.
 func (o *monitor) fails() bool {
-	return o.m.Now()-o.served > o.cfg.Opening && o.heir(o.now.leader) != nobody
+	return o.m.Now()-o.served > o.opening && o.heir(o.now.leader) != nobody
 }
 
 // heir is the first instance that lives, in the user's order; not is left out.
@@ -185,7 +192,13 @@ func (o *monitor) look() error {
 		o.deciding = false
 		return nil // somebody knew of a newer term meanwhile
 	}
-	o.now, o.deciding, o.missed = d, false, false
+
+	// If opening takes longer than the monitor allows, each successor would be deposed too.
+	if o.unproven && o.fails() {
+		o.opening = min(2*o.opening, maxOpeningFactor*o.cfg.Opening)
+	}
+
+	o.now, o.deciding, o.missed, o.unproven = d, false, false, true
 	o.served, o.holder = o.m.Now(), 0
 	o.expires = o.served + o.cfg.over() // so long it has to take its first lease
 	o.m.Mark("cluster.decided")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/engine/errkind"
 	"tornpage/engine/host"
@@ -30,7 +31,11 @@ type Client struct {
 	changed *host.Cond
 	lastID  uint64
 	out     []byte
+	timeout time.Duration // Config.Timeout, or more while the service is slow
 }
+
+// maxTimeoutFactor bounds the growth of the timeout, because a request that the network has lost takes that long to fail.
+const maxTimeoutFactor = 8
 
 // call is a request under way.
 type call struct {
@@ -43,7 +48,8 @@ type call struct {
 
 // NewClient makes a client. It connects when it is first asked.
 func NewClient(m host.Machine, cfg Config) *Client {
-	return &Client{m: m, cfg: cfg.withDefaults(), changed: m.NewCond(host.WaitDial)}
+	cfg = cfg.withDefaults()
+	return &Client{m: m, cfg: cfg, changed: m.NewCond(host.WaitDial), timeout: cfg.Timeout}
 }
 
 // Put blocks until the object is durable; it replaces one of the same key. After
@@ -167,16 +173,24 @@ func (c *Client) once(q *request) (a answer, err error) {
 	c.out = q.encode(c.out)
 	c.m.Charge(host.WorkMessage, 1)
 	conn.Send(c.out)
-	for end := c.m.Now() + c.cfg.Timeout; !k.done && !k.lost && c.m.Now() < end; {
+
+	sent, timeout := c.m.Now(), c.timeout
+	for end := sent + timeout; !k.done && !k.lost && c.m.Now() < end; {
 		k.cond.WaitFor(int64(end - c.m.Now()))
 	}
 	c.calls = slices.DeleteFunc(c.calls, func(o *call) bool { return o == k })
+
 	switch {
 	case k.done:
+		// Only a put shows that the service is fast again, because a read waits for no sync.
+		if q.op.isPut() && k.answer.status == statusOK && c.m.Now()-sent < c.cfg.Timeout/2 {
+			c.timeout = c.cfg.Timeout
+		}
 		return k.answer, nil
 	case !k.lost:
-		c.lose(conn) // it may have broken on the other side only
-		return a, fmt.Errorf("%s: %w after %v", c.cfg.Server, host.ErrTimeout, c.cfg.Timeout)
+		c.timeout = min(2*timeout, maxTimeoutFactor*c.cfg.Timeout) // otherwise a slow service would never answer in time
+		c.lose(conn)                                               // it may have broken on the other side only
+		return a, fmt.Errorf("%s: %w after %v", c.cfg.Server, host.ErrTimeout, timeout)
 	}
 	return a, fmt.Errorf("%s: %w", c.cfg.Server, host.ErrBroken)
 }

@@ -24,7 +24,8 @@
 //	    takes one for the other deletes live data (Neon #11924).
 //	O4  Get and List show what O1 protects, and every acknowledged Put.
 //	O5  Every call of a client ends: after Config.Tries tries, each bounded by
-//	    Config.Timeout and the time that the machine takes to dial.
+//	    a timeout and the time that the machine takes to dial. The timeout begins at
+//	    Config.Timeout, and doubles each time it expires, up to eight times that.
 //	O6  A conditional put tests its condition and writes in one atomic step. After
 //	    ErrPrecondition it has changed nothing and never will.
 //

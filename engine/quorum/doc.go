@@ -80,6 +80,7 @@
 // Three things keep rivals from fencing each other for ever. A writer reserves only once a write
 // quorum answers its probes. A monitor acts only after the register has been unchanged for
 // Config.Rebuild, and keeps rewriting it while it copies. It gives up when no node stores anything.
+// It then waits longer before its next attempt, and prefers other spares to those that stayed empty.
 //
 // The rebuild replaces as few members as a write quorum needs. V10 replaces the others, under the
 // writer or, if there is none, under a monitor. A spare outside the member's zone is taken only

@@ -23,7 +23,11 @@ type Monitor struct {
 	Report    func(RebuildEvent)                 // must not block
 
 	patience time.Duration // how long an attempt may go on while no node stores anything
+	backoff  time.Duration // how much longer than usual the register must stay unchanged before an attempt
 }
+
+// maxBackoffFactor bounds Monitor.backoff, as a multiple of the patience with which a monitor begins.
+const maxBackoffFactor = 4
 
 // RebuildEvent is a step in the rebuild of a write quorum, or the reason why it cannot begin.
 type RebuildEvent struct {
@@ -52,12 +56,17 @@ var errIdle = errors.New("quorum: the storage monitor has nothing more to copy")
 func (mon *Monitor) Run(m host.Machine) {
 	cfg := mon.Config.withDefaults()
 	mon.patience = cfg.Rebuild + cfg.Idle
+	maxBackoff := maxBackoffFactor * mon.patience
 
 	// By the time a monitor acts, the failed members have been silent for long enough.
 	cfg.Idle, cfg.Suspect = cfg.probeInterval(), min(cfg.Suspect, cfg.Rebuild)
 
+	// Each attempt builds on what the earlier ones have learned: how slow the register is, and which spares fail.
+	store, failedFills := register.NewClient(m, cfg.Node.Register), make([]int, len(cfg.Node.Nodes))
+
 	for ; ; cfg.Turn++ {
 		w := mon.NewWriter(m, cfg)
+		w.register, w.failedFills = store, failedFills
 		w.keepProbing()
 		err := mon.watch(w)
 		if err == nil {
@@ -69,6 +78,9 @@ func (mon *Monitor) Run(m host.Machine) {
 		}
 		w.stop(err)
 		w.register.Close()
+
+		// With a slow register, two monitors would each take the other for dead, and fence it, for ever.
+		mon.backoff = min(2*mon.backoff+cfg.Rebuild, maxBackoff)
 	}
 }
 
@@ -101,7 +113,11 @@ func (mon *Monitor) watch(w *Writer) error {
 		}
 
 		unattended := degraded && now-w.probes.writerAt >= wait
-		if !quorumLost && !unattended || now-changedAt < wait { // another writer or monitor may be at work
+		isRecent := now-changedAt < wait+mon.backoff // another writer or monitor may be at work
+		if !quorumLost && !unattended && !isRecent {
+			mon.backoff = 0
+		}
+		if !quorumLost && !unattended || isRecent {
 			reported = RebuildEvent{}
 			continue
 		}
@@ -183,8 +199,8 @@ func (mon *Monitor) supervise(w *Writer) {
 
 	for begun := w.m.Now(); w.durable.Err() == nil; w.m.Sleep(w.probes.interval) {
 		if w.m.Now()-max(begun, w.probes.storedAt) > mon.patience {
-			if w.rebuilding {
-				mon.patience += mon.patience / 2 // in case the disks are merely slow
+			if w.rebuilding || w.epoch == 0 {
+				mon.patience += mon.patience / 2 // in case the disks or the register are merely slow
 			}
 			w.stop(errIdle)
 		} else if w.rebuilding && errors.Is(w.rewrite(func(*register.Record) {}), errRival) {

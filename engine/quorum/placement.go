@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"math"
 	"slices"
 
 	"tornpage/engine/quorum/member"
@@ -57,10 +58,26 @@ func (w *Writer) published(group uint32) (member.Group, error) {
 	return member.New(w.cfg.Scheme, members)
 }
 
-// liveSpare returns a node that is up and can take a slot of a group. The choice varies
-// over time, so that a spare which answers but cannot be filled is not picked for ever.
+// liveSpare returns a node that is up and can take a slot of a group.
 func (w *Writer) liveSpare(members *member.Group, slot int) (member.Node, bool) {
-	return w.cfg.pickSpare(members.Members(), slot, int(w.m.Now()/w.cfg.Suspect), w.isUp)
+	usable := w.leastFailed(members, w.isUp)
+	return w.cfg.pickSpare(members.Members(), slot, int(w.m.Now()/w.cfg.Suspect), usable)
+}
+
+// leastFailed narrows the usable spares of a group to those that have failed to be filled least
+// often. Otherwise one that answers but stores nothing would be picked for ever, if its zone suits best.
+func (w *Writer) leastFailed(members *member.Group, usable func(member.Node) bool) func(member.Node) bool {
+	isSpare := func(n member.Node) bool {
+		return usable(n) && !slices.ContainsFunc(members.Members(), func(m member.Member) bool { return m.Node == n })
+	}
+
+	fewest := math.MaxInt
+	for n, failures := range w.failedFills {
+		if isSpare(member.Node(n)) {
+			fewest = min(fewest, failures)
+		}
+	}
+	return func(n member.Node) bool { return w.failedFills[n] == fewest && isSpare(n) }
 }
 
 // replacementFor returns the node that is to replace a silent member.

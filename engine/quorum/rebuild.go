@@ -120,22 +120,34 @@ func (w *Writer) beginFilling(g *group, p *rebuildPlan) {
 // fill blocks until, in every group, a write quorum of the future members votes and has synced
 // the history and all WAL up to end. Every spare must be among them, with its pages.
 func (w *Writer) fill(v *volume, end wal.LSN) error {
-	isFilling := func(g *group) bool {
-		hasWAL := func(n member.Node) bool {
-			p := &g.peers[n]
-			return p.installed && p.votes && p.now >= g.tail
-		}
-		isEmptySpare := func(m member.Member) bool {
-			return !slices.Contains(g.change.to.Sets[0], m) && !(hasWAL(m.Node) && g.peers[m.Node].filled)
-		}
-		return !g.members.Write(hasWAL) || slices.ContainsFunc(g.members.Sets[0], isEmptySpare)
-	}
+	isFilling := func(g *group) bool { return !g.members.Write(g.hasWAL) || len(g.emptySpares()) > 0 }
 
 	err := w.settleLog(v, end)
 	for ; err == nil && slices.ContainsFunc(w.groups, isFilling); err = w.lostTo() {
 		w.answered.WaitFor(int64(w.cfg.Retry))
 	}
+
+	if errors.Is(err, errIdle) { // the supervisor has found that the copies make no progress
+		for _, g := range w.groups {
+			for _, spare := range g.emptySpares() {
+				w.failedFills[spare.Node]++
+			}
+		}
+	}
 	return err
+}
+
+// hasWAL reports whether a node votes, and has synced the history and all WAL of the group.
+func (g *group) hasWAL(n member.Node) bool {
+	p := &g.peers[n]
+	return p.installed && p.votes && p.now >= g.tail
+}
+
+// emptySpares returns the spares of a rebuild that still lack WAL or pages.
+func (g *group) emptySpares() []member.Member {
+	return slices.DeleteFunc(slices.Clone(g.members.Sets[0]), func(m member.Member) bool {
+		return slices.Contains(g.change.to.Sets[0], m) || g.hasWAL(m.Node) && g.peers[m.Node].filled
+	})
 }
 
 // publish makes memberships those of all later writers and monitors, unless one of them has reserved an epoch already.

@@ -53,6 +53,7 @@ func (w *Writer) repair(g *group, mayBegin bool) {
 			w.propose(g)(g.members.Revert(c.Fresh.Node))
 		case w.silent(g, c.Fresh.Node):
 			w.m.Mark("quorum.replacement-failed")
+			w.failedFills[c.Fresh.Node]++
 			old.leaves = false
 			w.propose(g)(g.members.Revert(c.Fresh.Node))
 		default:
@@ -145,11 +146,11 @@ func (g *group) underRepair() bool { return g.change != nil || len(g.members.Set
 // spare is a node that is no member of the group, of the same zone if there is
 // one, another one from time to time.
 func (w *Writer) spare(g *group, old member.Node) (best member.Node, ok bool) {
-	members := g.members.Members()
+	usable := w.leastFailed(&g.members, func(member.Node) bool { return true })
 	turn := int(w.m.Now() / max(w.cfg.Suspect, time.Nanosecond))
 	for i := range w.nodes {
 		n := member.Node((i + turn) % len(w.nodes))
-		if slices.ContainsFunc(members, func(m member.Member) bool { return m.Node == n }) {
+		if !usable(n) {
 			continue
 		}
 		same := int(n)%w.cfg.Zones == int(old)%w.cfg.Zones

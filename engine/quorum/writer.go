@@ -64,6 +64,8 @@ type Writer struct {
 	answered *host.Cond
 	recent   recent
 
+	failedFills []int // by node: how often it has failed to become a member
+
 	// With a storage monitor: probe.go and rebuild.go.
 	register   *register.Client // nil: the volume has no monitor
 	record     register.Record  // as this writer read it before it reserved its epoch
@@ -101,6 +103,7 @@ func NewWriter(m host.Machine, cfg Config) *Writer {
 	w.appendTimes = make([]responseTime, len(w.nodes))
 	w.reads.lastID = firstQuestion(m, cfg.Turn)
 	w.stream.w = w
+	w.failedFills = make([]int, len(w.nodes))
 
 	if cfg.Rebuild > 0 {
 		w.register, w.reserve = register.NewClient(m, cfg.Node.Register), w.reserveForWriter
