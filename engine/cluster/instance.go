@@ -25,6 +25,7 @@ type instance struct {
 	leader  int
 	until   time.Duration   // the lease's end
 	leases  []time.Duration // the end of each monitor's lease
+	refused time.Duration   // until when a monitor's last refusal of a lease counts
 	changed *host.Cond      // term or lease
 	sent    [16]question    // the last reports
 	asked   uint64
@@ -92,9 +93,14 @@ func (i *instance) report() {
 	case i.writer == nil && i.leased():
 		out.health = recovering
 	}
+
+	// Once one monitor has given up on the writer, the others must be free to do so too.
+	// With a third one away, there would otherwise be a majority neither for a lease nor for a failover.
+	awaitsSilentMonitors := !i.leased() && i.m.Now() >= i.refused
+
 	for n, monitor := range i.monitors {
 		out := *out
-		if out.health == normal && !i.leased() && i.m.Now() < i.leases[n] {
+		if out.health == normal && awaitsSilentMonitors && i.m.Now() < i.leases[n] {
 			// The other monitors are the obstacle. If this one gave up on the
 			// writer, there would be no majority when one of them returned.
 			out.health = recovering
@@ -149,6 +155,9 @@ func (i *instance) obey(monitor int, in message) {
 	}
 	if in.id == 0 && i.leader == i.me && !i.leased() {
 		i.report() // for the lease
+	}
+	if in.id != 0 && in.last == 0 && i.leader == i.me {
+		i.refused = i.m.Now() + i.cfg.Lease
 	}
 	// The lease counts from when the report left: the monitor has counted from
 	// when it came.

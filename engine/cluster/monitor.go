@@ -94,6 +94,12 @@ func (o *monitor) receive(from host.Addr, b []byte) {
 // report takes in that an instance lives, and gives the writer its lease.
 func (o *monitor) report(i int, in message) {
 	now := o.m.Now()
+
+	// The other monitors have kept the writer while this one did not hear it, so that time does not count against it.
+	if i == o.now.leader && o.replicated() && o.expired() && !o.lives(i) {
+		o.served = now
+	}
+
 	o.seen[i] = seen{in, now}
 	if in.term > o.now.term && o.replicated() {
 		o.newest = max(o.newest, in.term)
