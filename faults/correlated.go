@@ -162,9 +162,10 @@ func (g *generator) drawEnd(estimate time.Duration) time.Duration {
 	return 3 * estimate
 }
 
-// BuiltinMarks returns the marks that every scenario has: a write, a sync, a
-// rename, the end of a client's operation, and a write of a page that has no image in the WAL.
-func BuiltinMarks() []string { return append(ioMarks(), sim.MarkOperation, sim.MarkIOUnprotected) }
+// BuiltinMarks returns the marks that every scenario has: those of disk calls, and those of the clients.
+func BuiltinMarks() []string {
+	return append(ioMarks(), sim.MarkOperation, sim.MarkIOUnprotected, sim.MarkIORead, sim.MarkIOAwaited, MarkResumed)
+}
 
 func ioMarks() []string { return []string{sim.MarkIOWrite, sim.MarkIOSync, sim.MarkIORename} }
 

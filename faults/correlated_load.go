@@ -43,6 +43,11 @@ func (g *generator) drawSizes() (speedup int64) {
 		return 1
 	}
 	g.plan.Config = WithValues(g.plan.Config, g.space.Profile.LargeSizes...)
+
+	// A variant with tiny sizes would make the additional operations expensive.
+	for _, kv := range g.space.Profile.LargeSizes {
+		g.taken = append(g.taken, kv.Key)
+	}
 	return largeSpeedup
 }
 
@@ -88,7 +93,7 @@ func (g *generator) drawPatience() {
 // it replaces the episodes.
 func (g *generator) drawVariants(fixed []string) {
 	g.stream("variants")
-	g.taken = slices.Clone(fixed)
+	g.taken = append(g.taken, fixed...)
 	for _, v := range g.space.Profile.Variants {
 		settings := slices.Concat(v.Params, v.Config)
 		if !g.Chance(1, 6) || len(v.Detects) > 0 && g.Chance(1, 2) || slices.ContainsFunc(settings, func(kv KV) bool { return slices.Contains(g.taken, kv.Key) }) {

@@ -17,7 +17,7 @@
 // plan.go has the types, and descriptor.go what each action declares about itself, as
 // those of action_disk.go do. parse.go and print.go have the text;
 // budget.go and claims.go say what a storage claims to tolerate; swarm.go and
-// correlated.go make a plan from a seed, and window.go adds to it;
+// correlated.go make a plan from a seed, and aim.go, lasting.go and window.go add to it;
 // inject.go carries a plan out on a World (world.go). The
 // rapid generators are in plangen.
 //
@@ -108,8 +108,9 @@
 // marks, every engine has these:
 //
 //   - io.write and io.rename, just after such a call, and io.sync, just before one.
+//   - io.read, just before a read returns, and io.awaited, if another task of the process waits for a read then.
 //   - io.unprotected, just after any disk write that holds a page which has no image in the WAL, and can tear.
-//   - client.operation, when a client has ended an operation.
+//   - client.operation, when a client has ended an operation, and service.resumed (MarkResumed).
 //   - send.PORT.TYPE and reply.PORT.TYPE, just before a message with that port and type byte.
 //   - sync.DISK/FILE, just before a sync of that file.
 //
@@ -167,6 +168,11 @@
 // and caches that hold all data, and run four times as many operations. The others use tiny
 // pages and caches, which reach splits and evictions sooner. The mixed workload favours
 // different statements in each seed (mixed.bias).
+//
+// Plans for the database then get more (aim.go). Each tolerated kind of fault that the episodes seldom
+// have is added to a quarter of them or more. Errors of disks begin within a call, at a read for which another task
+// waits, or at a step of a recovery, a copy or a repair. Half of the plans get a further crash for every 16
+// operations. Some leave faults in place that the design declares it serves through (lasting.go).
 //
 // # Promises
 //

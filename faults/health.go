@@ -189,7 +189,7 @@ func (h *Health) Apply(a Action, active bool) {
 	if info.Hinders {
 		h.suffer(processes, info.Slot, active)
 	}
-	if active && slices.ContainsFunc(a.Kinds(), Kind.damages) {
+	if active && Damages(a) {
 		h.suffer(processes, damaged, true)
 	}
 

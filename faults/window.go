@@ -58,19 +58,12 @@ func Disturbances(s Space) []string {
 // AddWindows adds steps for the windows to a plan of the space, within its budget. The
 // second result lists steps for each window: it has happened if one of them fired.
 func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
-	g := newGenerator(p, s)
 	evidence := make([][]int, len(windows))
-	if ok, _ := Within(p, g.budget); !ok || len(g.servers) == 0 {
+	g, quiets, ok := reopen(p, s, "faults.windows")
+	if !ok {
 		return p, evidence
 	}
-	g.latency = cmp.Or(s.Profile.Latency, defaultLatency)
-	g.estimateTimes()
-	g.Stream = draw.New(p.Seed, "faults.windows")
-	end := len(p.Steps)
-	for end > 0 && p.Steps[end-1].Action == (Quiet{}) {
-		end--
-	}
-	g.plan.Steps = slices.Clone(p.Steps[:end])
+	end := len(g.plan.Steps)
 	for round := range oneOf(g, 1, 2, 4) {
 		for i, w := range windows {
 			if round > 0 && len(g.plan.Steps)-end >= maxWindowSteps {
@@ -81,13 +74,32 @@ func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
 			}
 		}
 	}
-	for _, quiet := range p.Steps[end:] {
+	for _, quiet := range quiets {
 		if quiet.Trigger.Kind == AtTime {
 			quiet.Trigger = quiet.Trigger.After(g.longest)
 		}
 		g.plan.Steps = append(g.plan.Steps, quiet)
 	}
 	return g.plan, evidence
+}
+
+// reopen returns a generator that adds to a plan, and the plan's closing quiet steps, which it has
+// taken off. It reports false if the plan is beyond the budget, as one with faults that are only detected is.
+func reopen(p Plan, s Space, stream string) (g *generator, quiets []Step, ok bool) {
+	g = newGenerator(p, s)
+	if ok, _ := Within(p, g.budget); !ok || len(g.servers) == 0 {
+		return nil, nil, false
+	}
+	g.latency = cmp.Or(s.Profile.Latency, defaultLatency)
+	g.estimateTimes()
+	g.Stream = draw.New(p.Seed, stream)
+
+	end := len(p.Steps)
+	for end > 0 && p.Steps[end-1].Action == (Quiet{}) {
+		end--
+	}
+	g.plan.Steps = slices.Clone(p.Steps[:end])
+	return g, slices.Clone(p.Steps[end:]), true
 }
 
 // addWindow holds one occurrence of the window's event and adds the disturbance. It

@@ -173,6 +173,7 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	if f.w.cfg.Timeshare && woken {
 		f.group.Charge(f.disk.d.Copying(len(b)))
 	}
+	f.markRead()
 	n, err := f.f.ReadAt(b, off)
 	simdisk.TearRead(b[:n], early)
 	f.noteAccess(off, n, nil)

@@ -7,6 +7,8 @@ import "tornpage/engine/host"
 // own. OnMark accepts them. They are not trace events, and Marks omits them.
 const (
 	MarkIOWrite   = "io.write"         // a write has taken effect and has not returned
+	MarkIORead    = "io.read"          // a read is about to return, and an injected error still fails it
+	MarkIOAwaited = "io.awaited"       // the same, while another task of the process waits for a read that it did not issue
 	MarkIOSync    = "io.sync"          // a file or directory is about to be synced
 	MarkIORename  = "io.rename"        // a rename has taken effect and is not synced
 	MarkOperation = "client.operation" // a client has ended an operation; see CountOperation
@@ -17,7 +19,7 @@ const (
 
 // ioMarks counts disk operations. A field is nil until OnMark asks for it.
 type ioMarks struct {
-	write, sync, rename, operation, unprotected *marks
+	read, awaited, write, sync, rename, operation, unprotected *marks
 
 	isUnprotected func(process string, b []byte) bool
 }
@@ -26,6 +28,15 @@ type ioMarks struct {
 // It is called only while a fault waits for that mark.
 func (w *World) SelectWrites(isUnprotected func(process string, b []byte) bool) {
 	w.io.isUnprotected = isUnprotected
+}
+
+// markRead reaches the marks of a read that is about to return.
+func (m *incarnation) markRead() {
+	io := &m.w.io
+	m.markIO(io.read)
+	if io.awaited != nil && len(io.awaited.waits) > 0 && m.group.Awaits(host.WaitBufferIO) {
+		m.markIO(io.awaited)
+	}
 }
 
 // markWrite reaches the marks of a write that has taken effect.
@@ -41,6 +52,10 @@ func (m *incarnation) markWrite(b []byte) {
 func (w *World) counterOf(name string) *marks {
 	var k **marks
 	switch name {
+	case MarkIORead:
+		k = &w.io.read
+	case MarkIOAwaited:
+		k = &w.io.awaited
 	case MarkIOWrite:
 		k = &w.io.write
 	case MarkIOSync:

@@ -83,7 +83,7 @@ var (
 )
 
 func marksInSource(t *testing.T) (marks []string) {
-	for _, dir := range []string{"engine", "experiments", "sim"} {
+	for _, dir := range []string{"engine", "experiments", "faults", "sim"} {
 		require.NoError(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err == nil && (d.Name() == "testdata" || d.Name() == "hosttest" || d.Name() == "examples"):

@@ -98,6 +98,10 @@ func (s *session) readPoint(shard uint32, notModifiedSince, lsn wal.LSN) proto.R
 }
 
 func (s *session) getPage(id page.ID, notModifiedSince, lsn wal.LSN, p *page.Page) error {
+	if report := s.cfg.Events.PageRequested; report != nil {
+		report(s.timeline, id, notModifiedSince, lsn)
+	}
+
 	at, reply := s.readPoint(s.cluster.ShardOf(id), notModifiedSince, lsn), proto.PageReply{Page: p}
 	if err := s.callShard(at.Shard, &proto.GetPage{At: at, Page: id}, &reply); err != nil {
 		return fmt.Errorf("read %v: %w", id, err)

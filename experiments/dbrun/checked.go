@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/sim"
 )
 
@@ -37,9 +38,22 @@ func (x *Run) Check() error {
 	c := &checkedRun{Run: x, ioErrorsAtExit: map[string]uint64{}}
 	c.check = run.NewChecked(x.Run, c)
 	c.check.Allowance, c.check.Patience = c, x.Spec.Patience()
-	c.check.IsDamaged = x.Observer.HasReadWrongPage
+	c.check.IsDamaged, c.check.Availability = x.Observer.HasReadWrongPage, x.Availability()
 	c.check.Slowdown = max(1, x.Topology.Slowdown) * c.slowdown()
 	return c.check.AdaptLoad(x.load())
+}
+
+// Availability returns the design's lasting faults, and the slow disks that no design may stall on.
+func (x *Run) Availability() faults.Availability {
+	if x.Settings.Disk.Size > 0 { // what is kept for a server that stays away can fill a disk
+		return nil
+	}
+
+	slowDisks := faults.Tolerance{Of: faults.SlowDisk, AtOnce: len(x.Topology.Nodes)}
+	for _, n := range x.Topology.Nodes {
+		slowDisks.Servers = append(slowDisks.Servers, n.Name)
+	}
+	return append(slices.Clip(x.Topology.Availability), slowDisks)
 }
 
 // load keeps the clients working for as long as the plan lasts, unless the plan says which operations they run.

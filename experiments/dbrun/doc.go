@@ -76,7 +76,13 @@
 // reports damage, and a torn page with full-page writes off only one that reports a bad
 // page.
 //
-// On quorum storage, service allows a storage call 30 ms (two hedged reads and two lost
+// On every design, service divides a run into periods in which no fault begins or ends. It judges those whose
+// faults Topology.Availability covers. A period fails if writes, reads on the writer or connections to it have no
+// success for the time limit of progress plus Tolerance.Repair, although clients keep trying. A server that has
+// exited counts as dead unless restart.delay is set. A period that begins before any operation has
+// committed is not judged, nor is a run that is overloaded or fails another check.
+//
+// On quorum storage, service also allows a storage call 30 ms (two hedged reads and two lost
 // messages) while the caller is healthy and the write quorum has a node to spare. With none
 // to spare, or while every write quorum includes a disk whose sync takes over 15 ms, it adds
 // the slowest healthy disk response. A node counts as unhealthy during a fault on it or its

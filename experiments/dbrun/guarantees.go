@@ -188,7 +188,7 @@ func (x *Run) contract() checkers.Contract {
 
 	// A standby can also lack commits that a recovery found and that no writer had acknowledged.
 	c.Lost = slices.DeleteFunc(c.Lost, func(r checkers.Rollback) bool { return r.Commits == 0 && !r.Failover })
-	c.AsyncCommit = x.Settings.AsyncCommit && x.Spec.hasKeyedHistory()
+	c.AsyncCommit = x.Settings.AsyncCommit
 	if x.Topology.Endpoints.Replica != "" {
 		c.LinearizableViews = required.Has(scenario.LinearizableReplicas)
 		c.ReadYourWrites = required.Has(scenario.ReadYourWrites)

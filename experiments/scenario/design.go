@@ -172,6 +172,9 @@ type Topology struct {
 	// Dependencies optionally lists the nodes without whose data the database stalls.
 	// A report of a stall names the first one that is not met.
 	Dependencies []Dependency
+	// Availability optionally declares the lasting faults through which commits and reads resume, within the
+	// time limit of "progress". The check "service" verifies that. Every design must serve with faults.SlowDisk.
+	Availability faults.Availability
 	// Slowdown optionally multiplies the time limits of the checks "progress" and "catch-up",
 	// under settings that make storage much slower than usual.
 	Slowdown int
@@ -197,6 +200,11 @@ type Topology struct {
 	Verdicts func() []checkers.Verdict
 	// InheritedVerdicts is like Verdicts, for the design that this one derives from.
 	InheritedVerdicts func() []checkers.Verdict
+}
+
+// DoesWithout declares that the writer keeps serving whatever happens to the given servers.
+func (t *Topology) DoesWithout(servers ...string) {
+	t.Availability = append(t.Availability, faults.Tolerance{Servers: servers, Of: faults.AnyImpairment, AtOnce: len(servers)})
 }
 
 // Dependency says that the database needs the intact data of Needed out of Copies nodes.

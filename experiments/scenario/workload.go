@@ -59,7 +59,7 @@ func (e InputError) Unwrap() error { return e.Err }
 
 // ErrAsyncUnchecked refuses a run whose checks would report lost asynchronous commits as failures.
 var ErrAsyncUnchecked error = InputError{errors.New("this workload expects every commit to survive a crash, so it accepts synchronous_commit=off " +
-	"only in a benchmark run without faults, or with demand=durable-crash; the workloads register, sql and sqlgen accept it in any run")}
+	"only in a benchmark run without faults, or with demand=durable-crash; the workloads register, mixed, sql and sqlgen accept it in any run")}
 
 // ErrTooLargeToCheck is wrapped by the refusal of a checked run whose data only a measured run can load.
 var ErrTooLargeToCheck = errors.New("the data is too large for a checked run")

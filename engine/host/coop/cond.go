@@ -1,5 +1,7 @@
 package coop
 
+import "slices"
+
 // Cond is a condition that tasks of one group wait for. Waiters are woken in
 // the order in which they came, but for SignalTo. The zero value is not usable; see NewCond.
 type Cond struct {
@@ -142,4 +144,9 @@ func (c *Cond) remove(t *Task) {
 	}
 	t.queue, t.prev, t.next = nil, nil, nil
 	c.n--
+}
+
+// Awaits reports whether a task of the group waits for a condition whose time is accounted to ev.
+func (g *Group) Awaits(ev WaitEvent) bool {
+	return slices.ContainsFunc(g.tasks, func(t *Task) bool { return t.queue != nil && t.queue.event == ev })
 }

@@ -127,6 +127,8 @@ type Events struct {
 	SafekeeperReplied func(SafekeeperState)
 	// SafekeeperRestarted reports a copy that a safekeeper has read from its journal.
 	SafekeeperRestarted func(SafekeeperState)
+	// PageRequested reports that a compute asks for a page, and says that it has not changed after an LSN.
+	PageRequested func(timeline TimelineID, id page.ID, notModifiedSince, lsn wal.LSN)
 	// PageServed reports a GetPage request and the deltas replayed for it.
 	PageServed func(timeline TimelineID, id page.ID, deltas int)
 	// VersionStored reports that a pageserver has stored a version of a page: a delta, or a

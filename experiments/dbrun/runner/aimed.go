@@ -2,6 +2,8 @@ package runner
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"tornpage/engine/page"
@@ -134,12 +136,69 @@ func (s Scenario) drawRaces(p faults.Plan, x *dbrun.Run) faults.Plan {
 	return p
 }
 
-// drawAsyncCommits turns synchronous-commit off in a share of the plans on the indexed table, if the design
+// drawPhases lets the table empty again and again in a share of the plans. It returns the marks that this makes likely.
+func (s Scenario) drawPhases(p faults.Plan) (_ faults.Plan, marks []string) {
+	r := draw.New(p.Seed, "phases")
+	if setting.Index(s.workload.Settings, setting.DrainKey) < 0 || !s.relational && r.Chance(3, 4) || r.Chance(1, 2) {
+		return p, nil
+	}
+
+	load := setting.ReadClients(scenario.NewValues(p, nil))
+	keys := min(load.Keys, 8<<r.N(3))
+	every := max(2*load.Clients, load.Ops/(4+int(r.N(8))))
+	p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.DrainKey, Value: strconv.Itoa(every)})
+	if !s.relational {
+		return p, nil
+	}
+
+	// A small table fills and empties quickly, but its rows must span several pages. Old
+	// snapshots would keep them, and a slow vacuum gives others time to use the tail.
+	p.Params = faults.WithValues(p.Params, faults.KV{Key: "keys", Value: strconv.FormatInt(keys, 10)})
+	p.Config = faults.WithValues(p.Config, faults.KV{Key: "heap.lines", Value: strconv.Itoa(2 << r.N(3))})
+	if r.Chance(2, 3) {
+		p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool { return kv.Key == setting.RereadKey })
+	}
+	if r.Chance(1, 2) {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: "vacuum.delay", Value: "5ms"}, faults.KV{Key: "vacuum.limit", Value: "5"})
+	}
+	return p, []string{"vacuum.cut-logged"}
+}
+
+// drawLastingFaults leaves faults that the design serves through in place, in a share of the plans.
+// That share is larger the more the design has to do about them.
+func (s Scenario) drawLastingFaults(p faults.Plan, space faults.Space, x *dbrun.Run) faults.Plan {
+	oneIn := uint64(12)
+	if declared := x.Topology.Availability; slices.ContainsFunc(declared, func(t faults.Tolerance) bool { return t.Repair > 0 }) {
+		oneIn = 2
+	} else if len(declared) > 0 {
+		oneIn = 5
+	}
+	if r := draw.New(p.Seed, "lasting faults"); !r.Chance(1, oneIn) {
+		return p
+	}
+
+	server := func(e faults.End) []string { return []string{strings.TrimSuffix(e.Name, "-m")} } // these faults name no zone
+	patience := x.Spec.Patience() * time.Duration(max(1, x.Topology.Slowdown))
+	p, isAdded := faults.AddLastingFaults(p, space, x.Availability(), server, patience)
+	if !isAdded {
+		return p
+	}
+
+	// Clients must not all wait for a replica that is gone, nor for a server that nobody restarts.
+	if setting.Index(s.design.Settings, "reroute") >= 0 {
+		p.Params = faults.WithValues(p.Params, faults.KV{Key: "reroute", Value: "on"})
+	}
+	p.Config = faults.WithValues([]faults.KV{{Key: "restart.delay", Value: "20ms"}}, p.Config...)
+	return p
+}
+
+// drawAsyncCommits turns synchronous-commit off in a share of the plans with keys in a table with indexes, if the design
 // lists that among its variants. Only then can cleanup meet a commit that is visible but not yet durable.
 func (s Scenario) drawAsyncCommits(p faults.Plan) faults.Plan {
 	async := []faults.KV{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}
 	isVariant := slices.ContainsFunc(s.design.Variants, func(variant []faults.KV) bool { return slices.Equal(variant, async) })
-	if r := draw.New(p.Seed, "async commits"); isVariant && slices.Contains(p.Params, indexedTable) && r.Chance(1, 4) {
+	checksLosses := s.relational && s.workload.ChecksAsyncCommits && setting.Index(s.workload.Settings, "group") >= 0
+	if r := draw.New(p.Seed, "async commits"); isVariant && checksLosses && r.Chance(1, 4) {
 		p.Config = faults.WithValues(p.Config, async...)
 	}
 	return p

@@ -32,12 +32,9 @@ func (sc tuner) DrawLayout(seed uint64, c run.Overrides) ([]faults.KV, faults.Sp
 	return append(layout, drawEncryption(c, sc.Scenario, seed)...), sc.Space()
 }
 
-func (sc tuner) Vary(p faults.Plan, c run.Overrides) faults.Plan {
+func (sc tuner) Vary(p faults.Plan, space faults.Space, c run.Overrides) faults.Plan {
 	p = sc.fixLoad(sc.Fit(sc.drawAsyncCommits(drawOccasional(c, sc.Scenario, p)), c))
-	if sc.ownEngine() {
-		return p
-	}
-	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls {
+	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && !sc.ownEngine() {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
 	}
 
@@ -45,7 +42,12 @@ func (sc tuner) Vary(p faults.Plan, c run.Overrides) faults.Plan {
 	if err != nil {
 		return p // running the plan reports the error
 	}
-	return aimAtUnprotectedWrites(sc.drawRaces(p, x), x)
+	if !sc.ownEngine() {
+		p = aimAtUnprotectedWrites(sc.drawRaces(p, x), x)
+	}
+
+	p, focus := sc.drawPhases(p)
+	return sc.drawLastingFaults(faults.AddAimedFaults(p, space, focus...), space, x)
 }
 
 // fixLoad makes a drawn plan run a fixed number of operations, each of which waits for its server. The generators

@@ -97,8 +97,10 @@ func (c *tier) addTo(t *scenario.Topology) {
 	for i := range c.proxies {
 		t.Endpoints.Proxies = append(t.Endpoints.Proxies, proxyName(i))
 	}
+	t.Availability = append(t.Availability, faults.Tolerance{Servers: t.Endpoints.Proxies, Of: faults.Stopped | faults.Paused, AtOnce: c.proxies - 1})
+	t.DoesWithout(MemcachedName)
 	t.Endpoints.Finder = func(m host.Machine) cluster.Finder {
-		return &finder{tier: c, m: m, router: c.innerRouter(), random: m.Rand("cache.proxy", 0)}
+		return &finder{tier: c, m: m, router: c.innerRouter(), random: m.Rand("cache.proxy", 0), last: -1}
 	}
 	if env.Mode == scenario.Checked {
 		c.leases = &leaseChecker{First: violation.NewFirst(env, "revoked", "commit"), env: env, duration: c.Lease, epochs: map[uint64]*checkedWriter{}}
@@ -171,12 +173,13 @@ func (c *tier) counting(m host.Machine) host.Machine {
 	})
 }
 
-// finder gives each connection of a client a random proxy.
+// finder gives each connection of a client a random proxy, but not the previous one, which may have failed.
 type finder struct {
 	*tier
 	m      host.Machine
 	router *scenario.Router
 	random host.Rand
+	last   int // the number of the previous proxy
 }
 
 func (f *finder) Find(role cluster.Role) (string, error) {
@@ -188,5 +191,11 @@ func (f *finder) Find(role cluster.Role) (string, error) {
 	if f.Pgpool && f.Memcached != "" && f.m.Name() == scenario.AuditName {
 		return f.router.Find(f.m, scenario.WriterName, role)
 	}
-	return proxyName(int(f.random.N(uint64(f.proxies)))), nil
+
+	next := int(f.random.N(uint64(f.proxies)))
+	if next == f.last {
+		next = (next + 1) % f.proxies
+	}
+	f.last = next
+	return proxyName(next), nil
 }

@@ -43,6 +43,7 @@ type checker struct {
 	indexes      map[uint32]observedIndex // by shard, of its newest generation
 	transactions map[uint32]lsnRange      // on the main timeline
 	starts       []replicaStart
+	lastWritten  map[page.ID]wal.LSN // of the pages that the writer is reading, when it began to
 	logs         map[lake.TimelineID]*observedLog
 	journals     map[string]*journalModel // by safekeeper
 	diskWaits    timing.DiskWaits         // of the safekeepers
@@ -83,7 +84,7 @@ func newChecker(env *scenario.Env, cfg lake.Config) *checker {
 	c := &checker{
 		env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{}, journals: map[string]*journalModel{},
 		objects: map[string]bool{}, indexes: map[uint32]observedIndex{}, transactions: map[uint32]lsnRange{},
-		checks: map[string]*violation.First{},
+		checks: map[string]*violation.First{}, lastWritten: map[page.ID]wal.LSN{},
 	}
 	for _, each := range checkUnits {
 		c.checks[each.check] = violation.NewFirst(env, each.check, each.unit)
@@ -95,7 +96,7 @@ func (c *checker) events() config.Events {
 	return config.Events{
 		Elected: c.elected, Committed: c.committed, SafekeeperCommitted: c.safekeeperCommitted,
 		SafekeeperReplied: c.safekeeperReplied, SafekeeperRestarted: c.safekeeperRestarted,
-		PageServed: c.pageServed, LeaseGranted: c.leaseGranted, CutoffChosen: c.cutoffChosen,
+		PageRequested: c.pageRequested, PageServed: c.pageServed, LeaseGranted: c.leaseGranted, CutoffChosen: c.cutoffChosen,
 		LayerUploaded: c.layerUploaded, IndexChanged: c.indexChanged, IndexCovers: c.indexCovers,
 		UploadAccepted: c.uploadAccepted, ObjectDeleted: c.objectDeleted, VersionStored: chainGauge(c.env),
 	}

@@ -9,6 +9,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine"
 	"tornpage/engine/lake"
+	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
 
@@ -54,6 +55,14 @@ func (c *checker) objectDeleted(shard uint32, key string) {
 	delete(c.objects, key)
 	if index := c.indexes[shard]; slices.Contains(index.keys, key) {
 		c.fail(checkRetention, lake.Main, "%s was deleted while the index of generation %d referred to it", key, index.generation)
+	}
+}
+
+// pageRequested verifies that a read waits for the page's last change or truncation (rule L11).
+// The result alone would show a mistake only while the pageserver lags.
+func (c *checker) pageRequested(timeline lake.TimelineID, id page.ID, notModifiedSince, lsn wal.LSN) {
+	if last := c.lastWritten[id]; timeline == lake.Main && notModifiedSince < last && last <= lsn {
+		c.fail(checkRetention, timeline, "the writer asks for %v as unchanged since %v, but it was last written at %v", id, notModifiedSince, last)
 	}
 }
 

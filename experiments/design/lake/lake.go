@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/lake"
 	"tornpage/engine/lake/config"
 	"tornpage/engine/objects"
+	"tornpage/engine/page"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/fullsize"
@@ -137,6 +138,14 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 		{Role: "safekeeper", Nodes: d.cfg.Safekeepers, Needed: 2, Copies: 3},
 		{Role: "object store", Nodes: []string{storeName}, Needed: 1, Copies: 1},
 	}
+
+	// The controller moves the shards of a pageserver only if that misses its heartbeats.
+	t.Availability = faults.Availability{
+		{Servers: d.cfg.Safekeepers, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: 1},
+		{Servers: d.cfg.Pageservers, Of: faults.Stopped | faults.Paused, AtOnce: len(d.cfg.Pageservers) - 1},
+	}
+	t.DoesWithout(append([]string{replicaName}, branchHosts...)...)
+
 	if d.cfg.Objects.Latency.Max > 0 {
 		t.Slowdown = scenario.S3Slowdown
 		if d.cfg.CacheBytes < 4*int64(d.cfg.LayerFileBytes) { // each page read then downloads several layers
@@ -201,6 +210,14 @@ type mainWriter struct {
 
 func (w mainWriter) SetFullPageWrites(on bool) { _ = w.Writer.SetFullPageWrites(on) }
 func (w mainWriter) Checkpoint()               { _ = w.Materialize() }
+
+func (w mainWriter) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) error {
+	if c := w.check; c != nil {
+		c.lastWritten[id] = c.env.Oracle.Latest(id)
+		defer delete(c.lastWritten, id)
+	}
+	return w.Writer.ReadPage(id, changedBy, at, p)
+}
 
 func (w mainWriter) WaitDurable(lsn wal.LSN) error {
 	if w.check == nil {

@@ -41,6 +41,10 @@ func addFailover(env *scenario.Env, t *scenario.Topology) {
 	}
 	t.WAL.Required = p.requiredCopies
 	t.ExpectedExits = append(t.ExpectedExits, volume.ErrTakenOver)
+
+	// The standby needs nothing in the first zone.
+	firstZone := []string{scenario.WriterName, volumeName, mirrorName}
+	t.Availability = faults.Availability{{Servers: firstZone, Of: faults.Stopped | faults.Paused | faults.HungDisk, AtOnce: len(firstZone)}}
 	p.members.AddTo(t)
 }
 

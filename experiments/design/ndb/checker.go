@@ -30,13 +30,14 @@ type checker struct {
 	cfg     *ndb.Config
 	results [checks]*violation.First
 
-	view      ndb.View    // the newest activated one
-	heirs     ndb.NodeSet // its active nodes, and those that an installed view has added since
-	lastSaved ndb.Epoch
-	open      map[ndb.TxnID]*transaction // since that view began
-	committed []*transaction             // before it
-	snapshots map[snapshotID]rows
-	locate    func(table ndb.TableID, key []byte) []ndb.NodeID // in view
+	view        ndb.View          // the newest activated one
+	heirs       ndb.NodeSet       // its active nodes, and those that an installed view has added since
+	memberBoots map[string]uint64 // by data node: its boot when that view was activated
+	lastSaved   ndb.Epoch
+	open        map[ndb.TxnID]*transaction // since that view began
+	committed   []*transaction             // before it
+	snapshots   map[snapshotID]rows
+	locate      func(table ndb.TableID, key []byte) []ndb.NodeID // in view
 
 	protocol
 }
@@ -169,6 +170,10 @@ func (c *checker) activated(view ndb.View) {
 		return
 	}
 	c.view, c.heirs, c.locate = view, view.Active, ndb.Locator(c.cfg, &view)
+	c.memberBoots = map[string]uint64{}
+	for _, name := range c.cfg.DataNodes {
+		c.memberBoots[name] = c.env.World.Boots(name)
+	}
 	for _, t := range c.open {
 		if t.acknowledged || t.appliedBy&view.Members() != 0 || restarted && t.token != 0 {
 			c.committed = append(c.committed, t)

@@ -66,6 +66,11 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		t.Dependencies = append(t.Dependencies, scenario.Dependency{Role: "node group member", Nodes: group, Needed: 1, Copies: len(group)})
 	}
 
+	t.Availability = faults.Availability{
+		{Servers: d.cfg.DataNodes, Of: faults.Stopped | faults.Paused, Holds: d.survives},
+		{Servers: d.cfg.SQLNodes, Of: faults.Stopped, AtOnce: len(d.cfg.SQLNodes) - 1},
+	}
+
 	// Recovery waits for missed heartbeats, the arbitrator, locks and a global checkpoint.
 	t.Slowdown = 1 + int((5*d.cfg.Heartbeat+d.cfg.ArbitrationTimeout+d.cfg.LockTimeout+d.cfg.GCPInterval)/time.Second)
 
@@ -74,6 +79,25 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		d.cfg.Events, t.Verdicts, d.check = o.events(), o.verdicts, o.check
 	}
 	return t, nil
+}
+
+// survives reports whether only one data node is impaired, and all others are running members.
+// Otherwise the cluster may have to restart, which can wait for that node.
+func (d *deployment) survives(impaired faults.Impaired) bool {
+	if d.cfg.Replicas == 1 || impaired.Count(faults.Stopped|faults.Paused, d.cfg.DataNodes...) > 1 {
+		return false
+	}
+	if d.env.World == nil {
+		return true
+	}
+
+	for i, name := range d.cfg.DataNodes {
+		isMember := d.check.view.Active.Has(ndb.NodeID(i)) && d.env.World.Up(name) && d.env.World.Boots(name) == d.check.memberBoots[name]
+		if !isMember && impaired.Count(faults.Stopped|faults.Paused, name) == 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (d *deployment) nodes() (nodes []scenario.Node) {

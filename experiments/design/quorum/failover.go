@@ -68,6 +68,7 @@ func buildFailover(env *scenario.Env) (scenario.Topology, error) {
 	t := c.topology(replica, nodes...)
 	c.members = ha.New(env, cfg.Instances...)
 	c.members.AddTo(&t)
+	t.Availability = append(t.Availability, faults.Tolerance{Servers: cfg.Instances, Of: faults.Stopped | faults.Paused, AtOnce: len(cfg.Instances) - 1})
 	t.Instances = instanceNames(count) // a drawn switchover may name an idle one, and then has no effect
 	if readBalanced(env.Values) {
 		c.addReaderEndpoint(&t)

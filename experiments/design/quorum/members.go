@@ -23,13 +23,16 @@ type shownGroup struct {
 	by      uint64 // the epoch of the writer or monitor that it is from
 }
 
-// showMembers updates MemberGauge if a membership is the newest of its group.
+// showMembers keeps a membership if it is the newest of its group, and updates MemberGauge.
 func (c *protocolChecker) showMembers(number uint32, members *member.Group, by uint64) {
 	nodes, shown := c.cfg.Node.Nodes, &c.volume.group(number).shown
-	if c.env.OnGauge == nil || len(nodes) == members.Scheme.Size() || !members.Newer(by, &shown.members, shown.by) {
+	if !members.Newer(by, &shown.members, shown.by) {
 		return
 	}
 	*shown = shownGroup{*members, by}
+	if c.env.OnGauge == nil || len(nodes) == members.Scheme.Size() {
+		return
+	}
 
 	parts := make([]int64, len(nodes))
 	for _, group := range c.volume.groups {

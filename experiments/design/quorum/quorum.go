@@ -130,7 +130,7 @@ func fitRetry(env *scenario.Env, q *quorum.Config) {
 func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Topology {
 	env, cfg, scheme := v.env, v.settings.quorum.Node, v.settings.quorum.Scheme
 	t := scenario.Topology{
-		Nodes: writers, WorkloadEnded: v.workloadEnded, Audit: v.auditCopies, Verdicts: v.verdicts,
+		Nodes: writers, WorkloadEnded: v.workloadEnded, Audit: v.auditCopies, Verdicts: v.verdicts, Availability: v.availability(),
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
@@ -159,6 +159,7 @@ func (v *volume) singleWriter() scenario.Topology {
 	t.Guarantees |= scenario.MonotonicReplicas // clients use one replica, which resumes at the writer's durable point
 	if s.backup {
 		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { v.protocol.runStore(m, s.quorum.Node.Backup.Service) }))
+		t.DoesWithout(storeName)
 	}
 	for i := range s.replicas {
 		name := replicaName
@@ -166,6 +167,7 @@ func (v *volume) singleWriter() scenario.Topology {
 			name += strconv.Itoa(i + 1)
 		}
 		t.Nodes = append(t.Nodes, env.ComputeNode(name, zones[(i+1)%len(zones)], v.bootReplica))
+		t.DoesWithout(name)
 	}
 	return t
 }

@@ -329,15 +329,16 @@ func (s *service) checkCalls(calls []longCall, owed []checkers.Span, bound time.
 // owed are the times at which who asks is well, and no more nodes are unhealthy than a write can
 // do without. One further node may be in a slow sync.
 func (s *service) owed(asks string, spare int, nodes []string, slowSyncs map[string][]checkers.Span) (owed []checkers.Span) {
-	times := []time.Duration{0, faults.Never}
+	times, unhealthy := []time.Duration{0, faults.Never}, map[string][]checkers.Span{}
 	for _, p := range append([]string{asks}, nodes...) {
-		for _, sp := range slices.Concat(s.unhealthySpans(p), slowSyncs[s.env.World.MachineOf(p)]) {
+		unhealthy[p] = s.unhealthySpans(p)
+		for _, sp := range slices.Concat(unhealthy[p], slowSyncs[s.env.World.MachineOf(p)]) {
 			times = append(times, sp.From, sp.Until)
 		}
 	}
 	slices.Sort(times)
 	for i, t := range times[:len(times)-1] {
-		if t == times[i+1] || !s.well(asks, t, spare, nodes, slowSyncs) {
+		if t == times[i+1] || !s.well(asks, t, spare, nodes, unhealthy, slowSyncs) {
 			continue
 		}
 		if n := len(owed); n > 0 && owed[n-1].Until == t {
@@ -349,20 +350,16 @@ func (s *service) owed(asks string, spare int, nodes []string, slowSyncs map[str
 	return owed
 }
 
-func (s *service) well(asks string, at time.Duration, spare int, nodes []string, slowSyncs map[string][]checkers.Span) bool {
+func (s *service) well(asks string, at time.Duration, spare int, nodes []string, unhealthy, slowSyncs map[string][]checkers.Span) bool {
 	down, slow := 0, 0
 	for _, n := range nodes {
-		if s.unhealthy(n, at) {
+		if covers(unhealthy[n], at) {
 			down++
 		} else if covers(slowSyncs[s.env.World.MachineOf(n)], at) {
 			slow++
 		}
 	}
-	return down <= spare && down+slow <= spare+1 && !s.unhealthy(asks, at)
-}
-
-func (s *service) unhealthy(process string, at time.Duration) bool {
-	return covers(s.unhealthySpans(process), at)
+	return down <= spare && down+slow <= spare+1 && !covers(unhealthy[asks], at)
 }
 
 // unhealthySpans returns a process's faults, each with the time to recover from it. A page

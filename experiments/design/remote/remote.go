@@ -74,6 +74,7 @@ func build(env *scenario.Env, withReplica bool) scenario.Topology {
 		t.Nodes = append(t.Nodes, env.ComputeNode(replicaName, "a", func(m host.Machine) {
 			env.Server(m).Exit(env.Replica(m, remote.NewFollower(m, cfg)))
 		}))
+		t.DoesWithout(replicaName)
 		t.Endpoints = scenario.Endpoints{Replica: replicaName, ReplicaErrors: []error{remote.ErrOld}}
 	}
 	return t

@@ -14,6 +14,7 @@ import (
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
+	"tornpage/faults"
 )
 
 // pair boots the two servers and acts as the operator who decides which one writes.
@@ -112,6 +113,30 @@ func (p *pair) mayPromote() bool {
 		p.env.World.Marks()[scenario.OpenedMark] > p.opened && p.standbyIsEligible() && !p.operator.isAlone
 }
 
+// availability declares that the writer does without a standby for which it does not wait,
+// and that with standby.promote a standby replaces a writer that has stopped.
+func (p *pair) availability() (declared faults.Availability) {
+	if p.cfg.Synchronous == 0 {
+		sparesWriter := func(impaired faults.Impaired) bool { return impaired[p.writer]&^faults.SlowDisk == 0 }
+		declared = append(declared, faults.Tolerance{Servers: servers(), Of: faults.AnyImpairment, Holds: sparesWriter})
+	}
+
+	if p.second.promote && !p.cfg.Apply { // with remote_apply, the survivor would wait for a standby
+		hasSuccessor := func(impaired faults.Impaired) bool {
+			standby := peerOf(p.writer)
+			return impaired[standby]&^faults.SlowDisk == 0 && (p.env.World == nil || p.env.World.Up(standby) && p.canTakeOver(standby))
+		}
+		declared = append(declared, faults.Tolerance{Servers: servers(), Of: faults.Stopped, Holds: hasSuccessor})
+	}
+	return declared
+}
+
+// canTakeOver reports whether a running standby may be promoted. A former writer that has not
+// rejoined is on an older timeline, and promoting it would bring lost commits back.
+func (p *pair) canTakeOver(standby string) bool {
+	return p.followerBoot == p.env.World.Boots(standby) && p.standbyHasJoined() && p.standbyIsEligible() && !p.operator.isAlone
+}
+
 // failOver promotes the standby of a writer that has failed, as a cluster manager would.
 func (p *pair) failOver(standby string) {
 	env := p.env
@@ -123,8 +148,7 @@ func (p *pair) failOver(standby string) {
 		return
 	}
 
-	// A former writer that has not rejoined is on an older timeline. Promoting it would bring lost commits back.
-	isDue := p.followerBoot == env.World.Boots(standby) && p.standbyHasJoined() && p.standbyIsEligible() && !p.operator.isAlone
+	isDue := p.canTakeOver(standby)
 	if env.Mode == scenario.Measured {
 		// The power cut after the window times a crash recovery, so the writer then gets one start of its own.
 		isDue = env.Metrics.Active || env.Quiet() && p.finalStarts == 1 && env.World.LastExit(p.writer) != nil

@@ -19,6 +19,8 @@ type Checked struct {
 	Slowdown  int           // multiplies all time limits
 	NoBackoff bool          // the system slows its own crash loops down
 	IsDamaged func() bool   // optional: a check has failed on damaged data, which waiting will not repair
+	// Availability optionally declares the lasting faults that the system serves through. It needs AdaptLoad.
+	Availability faults.Availability
 
 	Deadline     time.Duration // until when the run waits for its clients after the faults
 	PoweredOff   bool          // the final crash has happened
@@ -55,6 +57,7 @@ type Subject interface {
 func NewChecked(x *Run, s Subject) *Checked {
 	c := &Checked{Run: x, Subject: s, Allowance: noAllowance{}, Patience: QuietTail, Slowdown: 1}
 	c.exitVerdict = checkers.Verdict{Check: "exits", Result: checkers.Holds}
+	x.service = &serviceChecker{x: c}
 	c.EndFaultsWith(x.Plan)
 
 	ops := x.Settings.Ops
@@ -221,6 +224,7 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 		r.Stall = x.stallOf(progress)
 	}
 	r.Verdicts = append(r.Verdicts, x.exitVerdict.WithCount(x.serverStarts(), "server start"), progress)
+	x.service.addVerdict(r)
 	x.blameLateFaults(r)
 	x.namePages(r)
 	if x.PoweredOff && !x.Audited {

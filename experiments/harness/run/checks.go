@@ -137,7 +137,7 @@ var rankedChecks = []CheckInfo{
 	{"feed", Data, 0, "", ""},
 	{"model", Data, 0, "", ""},
 	{"custom", Data, 0, "", ""},
-	{"service", Availability, 0, "storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
+	{"service", Availability, 0, "the database keeps serving during tolerated faults", "The database did not respond in time, although enough nodes were healthy."},
 	{"progress", Availability, Stalls | remarks, "clients can commit again after faults stop", "The database did not recover after the faults stopped."},
 	{"uptime", Availability, Stalls, "", ""},
 }

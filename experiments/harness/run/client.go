@@ -75,12 +75,13 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 		if s.Think > 0 && r.Chance(1, 2) {
 			m.Sleep(c.drawPause(r))
 		}
+		testsService := c.all.run != nil && c.all.run.service.needsWork()
 		switch {
 		case c.all.Mode == setting.Measured:
 			return true
 		case c.Done < c.Ops && !s.Only.Has(c.Worker, c.Done):
 			c.Done++
-		case c.Done < c.Ops, c.all.Quiet() && !c.over(): // the faults may have ended during the pause
+		case c.Done < c.Ops, testsService, c.all.Quiet() && !c.over(): // the faults may have ended during the pause
 			c.triedAt = c.all.Recorder.Now()
 			c.calm, c.onReplica = c.all.Quiet(), false
 			c.firstOp = len(c.all.Recorder.History.Ops)

@@ -43,11 +43,13 @@ func (x *Run) Inject(p faults.Plan) error {
 		if x.clientState != nil {
 			c.clients[step] = x.clientState()
 		}
+		x.service.faultsChanged()
 		x.record.StepBegins(step, p.Steps[step].Action)
 	}
 	inj.OnEnd = func(step int) {
 		c.end(step)
 		x.record.StepEnds(step, p.Steps[step].Action)
+		x.service.faultsChanged()
 	}
 	x.inj, x.effects = inj, c
 	return nil

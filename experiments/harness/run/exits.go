@@ -138,6 +138,7 @@ func (x *Checked) checkExit(process string) {
 	}
 	x.refusedPage = x.refusedPage || x.Quiet() && errkind.Is(x.Recorder.LastExit(), errkind.ErrBadPage)
 	x.Health.Fell(process)
+	x.service.processExited(process)
 	x.scheduleRestart(process)
 	x.delayRestart(exit)
 }

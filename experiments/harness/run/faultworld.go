@@ -62,6 +62,15 @@ func (w switchingWorld) Apply(action faults.Action, active bool) {
 	}
 }
 
+// OnMark implements faults.World.
+func (w switchingWorld) OnMark(mark, host string, count uint64, f func()) {
+	if mark == faults.MarkResumed && w.x.service != nil {
+		w.x.service.onResumed = append(w.x.service.onResumed, f)
+		return
+	}
+	w.Health.OnMark(mark, host, count, f)
+}
+
 // checkSteps rejects the steps that the system cannot carry out.
 func (x *Run) checkSteps() error {
 	err := x.Plan.CheckSwitchovers(x.System.Instances)

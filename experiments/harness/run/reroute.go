@@ -96,6 +96,7 @@ func (c *Client) noteOperation() {
 	if c.all.run == nil {
 		return
 	}
+	c.all.run.service.noteOperations(c, false)
 
 	var first, last checkers.Op
 	for _, op := range c.all.Recorder.History.Ops[c.firstOp:] {
@@ -132,6 +133,9 @@ func (c *Client) noteUnreachable(isReplica bool) {
 
 	now := c.all.Recorder.Now()
 	c.all.Recorder.Narrative.Unreachable(c.Name, isReplica, c.triedAt, now)
+	if c.all.run != nil && !isReplica {
+		c.all.run.service.noteAttempt(connectRequest, c.triedAt, now, false)
+	}
 	c.unreachableAt[side(isReplica)], c.awaitsReplica = now, isReplica
 	c.triedAt, c.retrying = now, true
 }

@@ -43,6 +43,7 @@ type Run struct {
 
 	inj      *faults.Injector
 	effects  *effectCounter
+	service  *serviceChecker     // nil unless the run is Checked
 	running  int                 // clients that have not finished
 	protocol []sim.ProtocolEvent // with Options.RecordProtocol
 	syncs    []sim.ProtocolEvent // with Options.RecordSyncs

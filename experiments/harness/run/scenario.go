@@ -76,8 +76,8 @@ type Tuner interface {
 	Space() faults.Space
 	// DrawLayout draws the settings that come before the faults, and returns Space with the nodes that they add.
 	DrawLayout(seed uint64, o Overrides) ([]faults.KV, faults.Space)
-	// Vary adds settings to a plan that has its faults.
-	Vary(faults.Plan, Overrides) faults.Plan
+	// Vary adds settings, and faults that depend on them, to a plan that was drawn from the space.
+	Vary(faults.Plan, faults.Space, Overrides) faults.Plan
 	// Fit only adapts a plan to the overrides.
 	Fit(faults.Plan, Overrides) faults.Plan
 }

@@ -5,6 +5,9 @@ import (
 	"tornpage/experiments/harness/setting"
 )
 
+// suspiciousFailures is more writes in a row than conflicts and deliberate rollbacks fail on a healthy server.
+const suspiciousFailures = 20
+
 // writeProgress follows the writes that clients begin after the faults. Reads count as commits too,
 // so without it the clients could finish against a server that never accepts a write again.
 type writeProgress struct {
@@ -14,8 +17,6 @@ type writeProgress struct {
 
 // isInDoubt reports whether the server has yet to show that it accepts writes.
 func (w *writeProgress) isInDoubt() bool {
-	const suspiciousFailures = 20 // conflicts and deliberate rollbacks fail a few writes on any server
-
 	return w.failures >= suspiciousFailures || w.failures > 0 && !w.anyCommitted
 }
 

@@ -47,7 +47,7 @@ func (c Correlated) draw(sc run.Scenario, seed uint64) (faults.Plan, faults.Spac
 	layout, space := tuner.DrawLayout(seed, overrides)
 	p := faults.Correlated(seed, space, c.Fixed...)
 	p.Config = faults.WithValues(p.Config, layout...)
-	p = tuner.Vary(p, overrides)
+	p = tuner.Vary(p, space, overrides)
 
 	// A client whose request was lost must retry before the progress check expires.
 	// Plans with a timeout of a minute lose no requests.
@@ -73,7 +73,7 @@ func tunerOf(sc run.Scenario) run.Tuner {
 // untuned is the Tuner of a scenario whose space declares all its settings.
 type untuned struct{ space faults.Space }
 
-func (t untuned) Space() faults.Space                                          { return t.space }
-func (t untuned) DrawLayout(uint64, run.Overrides) ([]faults.KV, faults.Space) { return nil, t.space }
-func (untuned) Vary(p faults.Plan, _ run.Overrides) faults.Plan                { return p }
-func (untuned) Fit(p faults.Plan, _ run.Overrides) faults.Plan                 { return p }
+func (t untuned) Space() faults.Space                                           { return t.space }
+func (t untuned) DrawLayout(uint64, run.Overrides) ([]faults.KV, faults.Space)  { return nil, t.space }
+func (untuned) Vary(p faults.Plan, _ faults.Space, _ run.Overrides) faults.Plan { return p }
+func (untuned) Fit(p faults.Plan, _ run.Overrides) faults.Plan                  { return p }

@@ -174,6 +174,9 @@ func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) aimedPl
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "seed.offset", Value: strconv.FormatUint(seed-base, 10)})
 	}
 	aimed, evidence := faults.AddWindows(w.withValues(sc, p), space, a.windows)
+	if base != seed && len(evidence[0]) == 0 { // only the first window is sure to happen, and without it the plan could repeat the survey's run
+		return aimedPlan{plan: w.Correlated.Plan(sc, seed)}
+	}
 	p.Steps = aimed.Steps
 	a.plan, a.evidence = p, evidence
 	return a

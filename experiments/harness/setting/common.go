@@ -153,3 +153,11 @@ func ReadSchedule(v *Values) (s sim.Schedule) {
 	s.Until = uint64(v.Config("sched.until", "event after which tasks run in arrival order; 0: never").Int(0, 0, 1<<62))
 	return s
 }
+
+// DrainKey is the setting that gives a workload phases.
+const DrainKey = "drain"
+
+// ReadDrain reads how many operations lie between two times at which the clients empty the table.
+func ReadDrain(v *Values) int64 {
+	return v.Param(DrainKey, "operations after which the clients delete all rows and vacuum the table, again and again; 0: never").In(Checked).Int(0, 0, 1_000_000)
+}

@@ -311,7 +311,7 @@ func (r *exportedRun) longestWait(gap exportedGap) (longest time.Duration) {
 	var waited, until time.Duration
 	for _, op := range r.ops { // in order of their calls
 		from, to := max(op.start, gap.from, until), min(op.end, gap.to)
-		if !op.isWrite || op.worker == 0 || from >= to || r.clientMayHaveStopped(op) || r.isSlowAbort(op) {
+		if !op.isWrite || op.worker == 0 || from >= to || r.clientMayHaveStopped(op) || r.isSlowAbort(op) || r.mayHaveConflicted(op) {
 			continue
 		}
 
@@ -355,4 +355,12 @@ func (r *exportedRun) checkCrashes(t *testing.T, all narrative.Statements) {
 	lost, _ := all.Find(narrative.LostCommits)
 	require.Zero(t, lost.Numbers["beyond_recovered_wal"], "tolerated faults lose nothing else: %s", lost.Text)
 	require.EqualValues(t, bench.StatsOf(r.Stats).Rollbacks.Commits(), lost.Numbers["before_final_power_cut"]+lost.Numbers["by_final_power_cut"])
+}
+
+// mayHaveConflicted reports whether an aborted write overlapped a committed write of one of its keys. A lost conflict is no wait for the server.
+func (r *exportedRun) mayHaveConflicted(op exportedOp) bool {
+	return op.outcome == "aborted" && slices.ContainsFunc(r.commits, func(other exportedOp) bool {
+		sharesKey := slices.ContainsFunc(op.keys, func(k string) bool { return slices.Contains(other.keys, k) })
+		return sharesKey && other.start <= op.end && op.start <= other.end
+	})
 }

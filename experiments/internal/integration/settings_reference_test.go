@@ -40,7 +40,7 @@ type topic struct {
 
 var topics = []topic{
 	{title: "Clients and their operations",
-		prefixes: "clients ops only reroute after think stress horizon timeout demand keys group writes mix table deletes reread value. rate soak history."},
+		prefixes: "clients ops only reroute after think stress horizon timeout demand keys group writes mix table deletes drain reread value. rate soak history."},
 	{title: "Scheduling and replay", prefixes: "sched seed. fork."},
 	{title: "Go servers", prefixes: "goroutines. statements. gc. hold. sigterm tcp. load. recovery.short fs.",
 		note: "Plans that [`plaingo`](plaingo.md) saves have these settings, beside those for clients, scheduling, disks and the network.\n" +

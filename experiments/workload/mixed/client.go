@@ -2,6 +2,7 @@ package mixed
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -14,11 +15,12 @@ import (
 // client is one client. It outlives boots of its process.
 type client struct {
 	session.Session
-	l      *driver
-	last   map[int64]uint64 // what the client believes each key to hold
-	flight []int            // places in the history of the operations under way
-	doomed bool             // they will be rolled back, so that they are certain to have no effect
-	view   *client          // its other session, on the replica; nil: there is none
+	l        *driver
+	last     map[int64]uint64 // what the client believes each key to hold
+	flight   []int            // places in the history of the operations under way
+	doomed   bool             // they will be rolled back, so that they are certain to have no effect
+	draining bool             // it deletes rows for good, and leaves none without a value
+	view     *client          // its other session, on the replica; nil: there is none
 }
 
 func (c *client) boot(m host.Machine) {
@@ -57,6 +59,7 @@ func (c *client) restart() {
 		o = checkers.Aborted
 	}
 	c.end(o, 0)
+	c.draining = false
 	c.Reset()
 }
 
@@ -119,6 +122,9 @@ func (c *client) groups() int64 { return (c.Settings.Keys + c.Settings.Group - 1
 // operate does one operation, or a few that belong together; true: something
 // committed.
 func (c *client) operate(m host.Machine, r *host.Rand, conn *db.Conn) bool {
+	if c.l.drain.IsDue(c.Worker) {
+		return c.empty(m, r, conn)
+	}
 	switch n := r.N(100); {
 	case n < 3:
 		c.change(r, conn)
@@ -151,14 +157,43 @@ func (c *client) sweep(r *host.Rand, conn *db.Conn) bool {
 	did := false
 	first, n := int64(r.N(uint64(c.groups()))), 1+int64(r.N(4))
 	for g := first; g < min(first+n, c.groups()) && conn.Broken() == nil; g++ {
-		w := &mixedWrite{kind: checkers.MultiPut, keys: c.group(g)}
-		for range w.keys {
-			w.deletes = append(w.deletes, true)
-		}
-		o, _ := c.write(r, conn, w)
-		did = did || o == checkers.Committed
+		did = c.deleteGroup(r, conn, g) || did
 	}
 	return did
+}
+
+func (c *client) deleteGroup(r *host.Rand, conn *db.Conn, g int64) (committed bool) {
+	w := &mixedWrite{kind: checkers.MultiPut, keys: c.group(g)}
+	w.deletes = slices.Repeat([]bool{true}, len(w.keys))
+	o, _ := c.write(r, conn, w)
+	return o == checkers.Committed
+}
+
+// empty does the client's part of a session.Drain.
+func (c *client) empty(m host.Machine, r *host.Rand, conn *db.Conn) (committed bool) {
+	c.draining = true
+	c.l.drain.Join(m, r, c.Worker, session.DrainWork{
+		Delete: func(g int64) bool {
+			committed = c.deleteGroup(r, conn, g) || committed
+			return conn.Broken() == nil
+		},
+		Vacuum: func() { c.checkError(conn.Vacuum(mixedTable)) },
+
+		// Rows come and go in the pages that are about to be truncated.
+		Disturb: func() {
+			key := c.key(r)
+			for _, deletes := range []bool{false, true} {
+				if conn.Broken() == nil {
+					c.write(r, conn, &mixedWrite{kind: checkers.Put, keys: []int64{key}, deletes: []bool{deletes}})
+				}
+			}
+			if conn.Broken() == nil {
+				c.compare(r, conn) // reading prunes
+			}
+		},
+	})
+	c.draining = false
+	return committed
 }
 
 // change makes an index or asks for maintenance.

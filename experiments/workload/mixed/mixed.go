@@ -6,6 +6,7 @@ package mixed
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -13,6 +14,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/row"
 	"tornpage/engine/wal"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/session"
 	"tornpage/faults"
@@ -40,17 +42,18 @@ const (
 // as no row does.
 type driver struct {
 	session.Integrity
-	made [2]*checkers.Access // mixedByPad, mixedByPair: the statement that created or found each
-	bias uint64
-	main bool // mixedTable is there
+	made  [2]*checkers.Access // mixedByPad, mixedByPair: the statement that created or found each
+	bias  uint64
+	drain *session.Drain
+	main  bool // mixedTable is there
 }
 
 // Workload returns the workload.
 func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "mixed", About: "upserts, compare-and-sets, range scans, deletes, savepoints and DDL on a table with several indexes",
-		Requires: scenario.Tables | scenario.RepeatableRead, AuditsPast: true,
-		Settings:     append(scenario.Common("keys", "group", "writes", "deletes", "value.bytes"), scenario.Declare(biasSetting)...),
+		Requires: scenario.Tables | scenario.RepeatableRead, AuditsPast: true, ChecksAsyncCommits: true,
+		Settings:     slices.Concat(scenario.Common("keys", "group", "writes", "deletes", "value.bytes"), scenario.Declare(biasSetting), scenario.Declare(setting.ReadDrain)),
 		Profile:      faults.Profile{Config: []faults.Dim{faults.Vary("mixed.bias", "4"), faults.Vary("mixed.bias", "8"), faults.Vary("mixed.bias", "16")}},
 		SearchWeight: 12,
 		Params: []faults.Dim{
@@ -61,7 +64,7 @@ func Workload() scenario.Workload {
 			{Key: "ops", Values: []string{"160"}},
 		},
 		New: func(env *scenario.Env) (scenario.Driver, error) {
-			return &driver{Integrity: session.Integrity{Env: env}, bias: uint64(biasSetting(env.Values))}, nil
+			return &driver{Integrity: session.Integrity{Env: env}, bias: uint64(biasSetting(env.Values)), drain: session.NewDrain(env)}, nil
 		},
 	}
 }

@@ -219,12 +219,12 @@ func (c *client) insertFirst(r *host.Rand, conn *db.Conn, k int64, v uint64) err
 func (c *client) remove(r *host.Rand, conn *db.Conn, k int64) (bool, error) {
 	var n int
 	var err error
-	if r.Chance(1, 3) {
+	if r.Chance(1, 3) && !c.draining {
 		n, err = c.update(conn, k, 0)
 	} else {
 		n, err = conn.Delete(mixedTable, "", row.NewInt8(k))
 	}
-	if err != nil || n > 0 || r.Chance(3, 4) {
+	if err != nil || n > 0 || r.Chance(3, 4) || c.draining {
 		return n > 0, err
 	}
 	return true, c.insert(conn, k, 0)

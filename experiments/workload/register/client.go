@@ -87,9 +87,12 @@ func (c *client) boot(m host.Machine) {
 			conns[side] = conn
 		}
 		c.answered = false
-		if side == 1 {
+		switch {
+		case side == 1:
 			c.view(&r, conns[side])
-		} else {
+		case c.d.drain.IsDue(c.Worker):
+			c.empty(m, &r, conns[side])
+		default:
 			c.operate(&r, conns[side])
 		}
 		c.flight = 0
@@ -177,6 +180,35 @@ func (c *client) operate(r *host.Rand, conn connection) {
 	}
 }
 
+// empty does the client's part of a session.Drain.
+func (c *client) empty(m host.Machine, r *host.Rand, conn connection) {
+	c.d.drain.Join(m, r, c.Worker, session.DrainWork{
+		Delete: func(group int64) bool {
+			c.deleteGroup(conn, group)
+			return conn.Broken() == nil
+		},
+		Vacuum: func() {
+			if table, ok := conn.(*indexedConn); ok {
+				_ = table.Vacuum(tableName) // faults may interrupt it
+			}
+		},
+	})
+}
+
+// deleteGroup deletes only the rows that it has just read, because an absent row cannot be locked.
+func (c *client) deleteGroup(conn connection, group int64) {
+	keys := c.from(group*c.s.Group, c.s.Group)
+	c.read(c.op(checkers.MultiGet, keys...), conn, false)
+
+	present := slices.DeleteFunc(slices.Clone(keys), func(k int64) bool { return c.last[k] == 0 })
+	if len(present) > 0 && conn.Broken() == nil {
+		op := c.op(checkers.MultiPut, present...)
+		op.Values = make([]uint64, len(present))
+		c.send(op, make([][]byte, len(present)), conn, false)
+	}
+	c.flight = 0
+}
+
 // view reads a group from the replica, now and then with a session token.
 func (c *client) view(r *host.Rand, conn connection) {
 	op := c.op(checkers.View, c.group(r)...)
@@ -226,6 +258,7 @@ func (c *client) failed(i int, err error) {
 	c.id = c.rec.NewClientID()
 }
 
+// write gives the keys of an operation new values.
 func (c *client) write(op checkers.Op, conn connection, rollback bool) {
 	op.Values = carve(&c.d.numbers, len(op.Keys))
 	c.room, c.rows = c.room[:0], c.rows[:0]
@@ -233,7 +266,11 @@ func (c *client) write(op checkers.Op, conn connection, rollback bool) {
 		op.Values[j] = c.rec.NewValue()
 		c.rows = append(c.rows, c.encodeValue(op.Values[j]))
 	}
-	rows := c.rows
+	c.send(op, c.rows, conn, rollback)
+}
+
+// send runs and records a write. A nil row deletes its key.
+func (c *client) send(op checkers.Op, rows [][]byte, conn connection, rollback bool) {
 	i := c.rec.Begin(op)
 	c.flight = i + 1
 	var o db.Outcome

@@ -212,8 +212,16 @@ func (c *indexedConn) writeAll(keys []int64, values [][]byte) error {
 	return err
 }
 
-// write gives a key a value: by an update, or by a delete and an insert.
+// write gives a key a value: by an update, or by a delete and an insert. nil deletes its row.
 func (c *indexedConn) write(key int64, value []byte) error {
+	if value == nil {
+		rows, err := c.Delete(tableName, "", keyOf(key)...)
+		if err == nil && rows == 0 { // the key is not locked, so the transaction would be no write of it
+			return errRolledBack
+		}
+		return err
+	}
+
 	if c.r.Chance(uint64(c.env.Settings.Deletes), 6) {
 		if _, err := c.Delete(tableName, "", keyOf(key)...); err != nil {
 			return err

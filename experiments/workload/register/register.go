@@ -4,6 +4,7 @@ package register
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -22,7 +23,8 @@ func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions",
 		Requires: scenario.Keys, AuditsPast: true, ChecksAsyncCommits: true, HasIndexedTable: true,
-		Settings:     append(scenario.Common("keys", "group", "writes", "deletes", "mix", "value.bytes", "value.fixed"), scenario.Declare(setting.ReadIndexedTable)...),
+		Settings: slices.Concat(scenario.Common("keys", "group", "writes", "deletes", "mix", "value.bytes", "value.fixed"),
+			scenario.Declare(setting.ReadIndexedTable), scenario.Declare(setting.ReadDrain)),
 		SearchWeight: 32,
 		Profile: faults.Profile{Variants: []faults.Variant{{ // commits, not page reads, are the bottleneck
 			Params: []faults.KV{{Key: "clients", Value: "32"}, {Key: "think", Value: "0s"}, {Key: "timeout", Value: "1s"}, {Key: "keys", Value: "96"}},
@@ -39,7 +41,7 @@ func Workload() scenario.Workload {
 }
 
 func newDriver(env *scenario.Env) (scenario.Driver, error) {
-	d := &driver{env: env}
+	d := &driver{env: env, drain: session.NewDrain(env)}
 	if env.Settings.Compute.Relational {
 		return &indexedDriver{d, session.Integrity{Env: env}}, nil
 	}
@@ -55,7 +57,8 @@ func (d *driver) dial(m host.Machine, r *host.Rand, server string, to target, ti
 }
 
 type driver struct {
-	env *scenario.Env
+	env   *scenario.Env
+	drain *session.Drain
 	// Arenas for the many short slices that the history keeps.
 	keys    []int64
 	numbers []uint64

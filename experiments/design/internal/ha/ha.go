@@ -54,6 +54,7 @@ func (c *Cluster) AddTo(t *scenario.Topology) {
 		t.Nodes = append(t.Nodes, c.env.StorageNode(name, zones[i], boot, monitorDisk))
 	}
 	t.Endpoints.Finder, t.Switchover, t.Instances = c.Finder, c.switchover, c.cfg.Instances
+	t.Availability = append(t.Availability, faults.Tolerance{Servers: c.cfg.Monitors, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: (len(c.cfg.Monitors) - 1) / 2})
 	if len(c.cfg.Instances) > 1 {
 		t.Primary = c.cfg.Instances[0]
 	}

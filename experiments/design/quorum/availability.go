@@ -1,0 +1,62 @@
+package quorum
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/quorum/member"
+	"tornpage/faults"
+)
+
+// availability declares the lasting faults of the storage nodes, and of what repairs them, that the volume serves through.
+func (v *volume) availability() faults.Availability {
+	cfg := &v.settings.quorum
+	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: cfg.Scheme.Spare()}}
+	if cfg.Rebuild == 0 {
+		return declared
+	}
+
+	// The first attempts may fail, on a bad spare or a slow register, and each is followed by a longer pause.
+	repair := time.Second + 8*cfg.Rebuild
+	return append(faults.Availability{
+		{Servers: cfg.Node.Nodes, Of: faults.Stopped | faults.Paused | faults.HungDisk, Holds: v.canRebuild, Repair: repair},
+		{Servers: storageMonitors, Of: faults.Stopped | faults.Paused, AtOnce: len(storageMonitors) - 1},
+		{Servers: []string{metadataName}, Of: faults.LateSyncs, AtOnce: 1, Repair: 4 * time.Second},
+	}, declared...)
+}
+
+// canRebuild reports whether every group has a healthy read quorum, and enough healthy spares for a write quorum.
+func (v *volume) canRebuild(impaired faults.Impaired) bool {
+	cfg := &v.settings.quorum
+	nodes, scheme := cfg.Node.Nodes, cfg.Scheme
+	const faulty = faults.AnyImpairment &^ faults.SlowDisk
+
+	// A monitor sees only its own links, and takes a node that keeps restarting for healthy.
+	if impaired.Count(faults.BadLink|faults.LateSyncs|faults.FailingDisk, nodes...) > 0 {
+		return false
+	}
+
+	healthy := len(nodes) - impaired.Count(faulty, nodes...)
+	return healthy >= writeQuorum(scheme) && !slices.ContainsFunc(v.memberships(), func(members []string) bool {
+		// With full+tail, three copies can be without pages.
+		lost := impaired.Count(faulty, members...)
+		return lost > scheme.Spare() && (scheme == member.FullAndTail || scheme.Size()-lost < readQuorumSize(scheme))
+	})
+}
+
+// memberships returns the nodes of each group, including those that are joining. Before the volume exists, any node but a spare may be among them.
+func (v *volume) memberships() (groups [][]string) {
+	cfg := &v.settings.quorum
+	if v.protocol == nil || len(v.protocol.volume.groups) == 0 {
+		return [][]string{cfg.Node.Nodes[:len(cfg.Node.Nodes)-cfg.Spares]}
+	}
+
+	for _, g := range v.protocol.volume.groups {
+		var names []string
+		for _, m := range g.shown.members.Members() {
+			names = append(names, cfg.Node.Nodes[m.Node])
+		}
+		groups = append(groups, names)
+	}
+	return groups
+}

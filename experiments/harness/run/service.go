@@ -1,0 +1,215 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/faults"
+)
+
+// serviceChecker verifies that commits and reads on the writer resume while faults last, if the design
+// declares that it serves through them. It is the clients' part of the check "service".
+//
+// It divides a run into periods in which the same faults are active. Clients report each attempt, so one that is idle, or
+// waits for a replica, is no evidence of a stall.
+type serviceChecker struct {
+	x      *Checked
+	exited []faults.Action // kills that stand for the processes which have exited, and which nothing restarts
+
+	period  servicePeriod
+	commits int // in the periods that were judged
+	stall   *checkers.Verdict
+
+	onResumed []func() // of the steps that wait for faults.MarkResumed
+}
+
+// servicePeriod is a time in which no fault begins or ends.
+type servicePeriod struct {
+	from        time.Duration
+	hasFaults   bool
+	isTemporary bool // one of them will end by itself
+	isOwed      bool // the design declares that it serves through them
+	repair      time.Duration
+
+	commits int // of writes that began in the period
+	streaks [requestKinds]failureStreak
+}
+
+// requestKind is what a client asks of the writer.
+type requestKind int
+
+const (
+	writeRequest requestKind = iota
+	readRequest
+	connectRequest
+	requestKinds
+)
+
+// failureStreak is the attempts of one kind since the last that succeeded.
+type failureStreak struct {
+	lastSuccess time.Duration
+	from        time.Duration
+	attempts    int
+	waited      time.Duration // by all of them together
+}
+
+// faultsChanged begins a new period. s may be nil.
+func (s *serviceChecker) faultsChanged() {
+	if s == nil || len(s.x.Availability) == 0 {
+		return
+	}
+	s.endPeriod()
+
+	x := s.x
+	next := servicePeriod{from: x.World.Now()}
+	active := slices.Clone(s.exited)
+	for i, step := range x.effects.steps {
+		e := x.effects.effects[i]
+		lasts := e.EndEvent == 0 && faults.Lasting(step.Action)
+		if e.Event != 0 && (lasts || faults.Damages(step.Action)) {
+			active = append(active, step.Action)
+			next.isTemporary = next.isTemporary || lasts && step.For > 0
+		}
+	}
+
+	// Creating a database may need every server, so nothing is owed before it has served once.
+	next.hasFaults = len(active) > 0
+	if next.hasFaults && !x.inj.Quiet() && x.AnyClientCommitted(0, next.from) {
+		next.repair, next.isOwed = x.Availability.Covers(active, faults.OnSim{World: x.World}.Under)
+	}
+	s.period = next
+}
+
+// processExited counts a process as stopped, unless it will be restarted.
+func (s *serviceChecker) processExited(process string) {
+	if s.x.Hardware.RestartDelay == 0 && !s.x.Quiet() {
+		s.exited = append(s.exited, faults.Kill{Host: process})
+		s.faultsChanged()
+	}
+}
+
+func (s *serviceChecker) bound() time.Duration { return s.x.ProgressBound() + s.period.repair }
+
+// endPeriod judges the requests that still wait for an answer.
+func (s *serviceChecker) endPeriod() {
+	if s.period.isOwed && s.x.World.Now()-s.period.from > s.bound() {
+		for _, c := range s.x.Clients {
+			s.noteOperations(c, true)
+		}
+		s.countCommits()
+	}
+}
+
+func (s *serviceChecker) countCommits() {
+	s.commits += s.period.commits
+	s.period.commits = 0
+}
+
+// noteOperations records a client's operations since Next: those that are pending, or else those that have ended.
+func (s *serviceChecker) noteOperations(c *Client, pending bool) {
+	if !s.period.isOwed || c.onReplica {
+		return
+	}
+
+	ops := s.x.Recorder.History.Ops
+	for i := c.firstOp; i < len(ops); i++ {
+		op := &ops[i]
+		if op.Worker != c.Worker || pending != (op.Outcome == checkers.Pending) {
+			continue
+		}
+
+		kind, committed := writeRequest, op.Outcome == checkers.Committed
+		if onlyCompared := committed && op.Kind == checkers.CAS && !op.OK; onlyCompared || c.all.Writes != nil && !c.all.Writes(op) {
+			kind = readRequest
+		}
+
+		end := op.End
+		if pending {
+			end = s.x.World.Now()
+		}
+		s.noteAttempt(kind, op.Start, end, committed)
+	}
+}
+
+// noteAttempt records one request, and fails the check if its kind has had no success for too long.
+func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration, succeeded bool) {
+	p := &s.period
+	if !p.isOwed || end < p.from {
+		return
+	}
+
+	streak := &p.streaks[kind]
+	from := max(start, p.from, streak.lastSuccess)
+	if streak.attempts == 0 || from < streak.from {
+		streak.from = from
+	}
+	streak.attempts++
+	streak.waited += max(0, end-from)
+
+	// On an idle database, two conflicts can lie far apart.
+	isInsistent := streak.attempts >= suspiciousFailures || streak.waited >= s.bound()/2
+	if end-streak.from > s.bound() && isInsistent && s.stall == nil {
+		what := [...]string{"no write committed", "the writer answered no read", "no client reached the writer"}[kind]
+		s.stall = &checkers.Verdict{Check: "service", Result: checkers.Broken, Evidence: checkers.Evidence{Event: int64(s.x.World.Event())},
+			What: fmt.Sprintf("%s from %v to %v: longer than %v, although the design declares that it serves through the faults that lasted from %v",
+				what, streak.from.Round(time.Millisecond), end.Round(time.Millisecond), s.bound(), p.from.Round(time.Millisecond))}
+	}
+
+	if succeeded {
+		*streak = failureStreak{lastSuccess: max(end, streak.lastSuccess)}
+		p.streaks[connectRequest] = failureStreak{lastSuccess: end}
+		if kind == writeRequest && start >= p.from {
+			p.commits++
+		}
+	}
+}
+
+// needsWork reports whether clients must go beyond their share, to show that the database serves. Otherwise it may reach faults.MarkResumed.
+func (s *serviceChecker) needsWork() bool {
+	p := &s.period
+	if len(s.onResumed) == 0 || s.x.Quiet() || p.isTemporary && s.stall == nil {
+		return false
+	}
+
+	// The first commits can succeed before a buffer has filled up or a lease has expired.
+	const enoughCommits = 10
+	hasServed := (p.commits >= enoughCommits || s.x.Settings.Writes == 0) && p.streaks[readRequest].attempts == 0
+	isHopeless := s.stall != nil || p.hasFaults && !p.isOwed
+	switch {
+	case isHopeless:
+	case p.isOwed && !hasServed:
+		return true
+	case slices.ContainsFunc(s.x.Clients, func(c *Client) bool { return c.Done < c.Ops && !c.awaitsReplica }):
+		return false
+	}
+
+	s.countCommits()
+	for _, start := range s.onResumed {
+		s.x.World.At(s.x.World.Now(), start) // outside the client's task, which the step may end
+	}
+	s.onResumed = nil
+	return false
+}
+
+// addVerdict adds the result to that of the design's own check of this name, if it has one.
+func (s *serviceChecker) addVerdict(r *Result) {
+	// A stall says nothing about availability if it follows from another failure, or if the load alone is too much.
+	isExplained := r.Overloaded || !checkers.Worst(r.Verdicts).Green()
+	if isExplained || s.stall == nil && s.commits == 0 {
+		return
+	}
+
+	i := slices.IndexFunc(r.Verdicts, func(v checkers.Verdict) bool { return v.Check == "service" })
+	if i < 0 {
+		i, r.Verdicts = len(r.Verdicts), append(r.Verdicts, checkers.Verdict{Check: "service", Result: checkers.Holds}.WithCount(0, "commit"))
+	}
+
+	v := &r.Verdicts[i]
+	if s.stall != nil {
+		*v = s.stall.WithCount(s.commits, v.Evidence.Judged.Unit)
+	} else if v.Vacuous() {
+		*v = v.WithCount(s.commits, v.Evidence.Judged.Unit)
+	}
+}

@@ -1,0 +1,165 @@
+package integration_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/engine/host"
+	"tornpage/experiments"
+	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/register"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+)
+
+// serviceOf returns the verdict of the check "service", or the zero value.
+func serviceOf(r *run.Result) checkers.Verdict {
+	if i := slices.IndexFunc(r.Verdicts, func(v checkers.Verdict) bool { return v.Check == "service" }); i >= 0 {
+		return r.Verdicts[i]
+	}
+	return checkers.Verdict{}
+}
+
+// A design that declares more than it can do must fail, in each way that a client can be stuck.
+func TestFalseAvailabilityIsFound(t *testing.T) {
+	d := localdesign.Design()
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		topology := localdesign.Topology(env, func(m host.Machine) { localdesign.Boot(env, m) })
+		topology.Availability = faults.Availability{{Servers: []string{"db"}, Of: faults.HungDisk | faults.Stopped | faults.Paused, AtOnce: 1}}
+		return topology, nil
+	}
+	sc, err := experiments.Compose(d, register.Workload())
+	require.NoError(t, err)
+
+	for _, c := range []struct{ name, params, steps, want string }{
+		{"writes", "writes=100", "at 100ms disk db-m/wal stall\nat 3s quiet", "no write committed"},
+		{"reads", "writes=0 timeout=1m", "at 100ms pause db\nat 3s quiet", "the writer answered no read"},
+		{"connections", "", "at 100ms kill db\nat 3s quiet", "no client reached the writer"},
+		{"patient clients", "writes=100 timeout=1m", "at 100ms disk db-m/wal stall\nat 3s quiet", "no write committed"},
+		{"clients beyond their share", "writes=100 ops=8", "after 4 client.operation disk db-m/wal stall\nafter 1 service.resumed quiet\nat 1m quiet", "no write committed"},
+		{"brief stall", "writes=100", "at 100ms for 1500ms disk db-m/wal stall", ""},
+		{"undeclared fault", "writes=100", "at 100ms disk db-m/wal full\nat 3s quiet", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			plan, err := faults.Parse("test", fmt.Sprintf("tornpage plan 1\nscenario %s %s\nconfig pool.pages=4\nseed 1\n%s\n", sc.Name, c.params, c.steps))
+			require.NoError(t, err)
+			r, err := sc.Run(plan, run.Options{})
+			require.NoError(t, err)
+
+			require.Equal(t, c.want == "", r.Green(), "%v", r.Verdicts)
+			require.Contains(t, serviceOf(r).What, c.want)
+		})
+	}
+}
+
+// Each of these stalled until its faults ended, and passed.
+func TestRepairsEndUnderLastingFaults(t *testing.T) {
+	const lostQuorum = "at 300ms zone c down\nat 300ms power-off s2-m\n"
+	const slowRegister = "at 250ms disk metadata-m/objects sync-delay=100ms\n"
+
+	for _, c := range []struct{ name, design, spares, steps string }{
+		{"hung spare", "quorum", "3", lostQuorum + "at 400ms disk s8-m/pages stall\n"},
+		{"slow register in a rebuild", "quorum", "6", slowRegister + lostQuorum},
+		{"slow register in a failover", "failover", "6", slowRegister + "at 500ms kill db\n"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			_, plan := parsePlan(t, fmt.Sprintf("scenario %s/register ops=400\nconfig quorum.spares=%s quorum.rebuild=500ms\nseed 1\n%s"+
+				"after 1 service.resumed quiet\nat 1m quiet\n", c.design, c.spares, c.steps))
+			r := runGreen(t, plan, run.Options{})
+
+			quiet := r.Effects[len(plan.Steps)-2].At
+			require.True(t, slices.ContainsFunc(r.History.Ops, func(op checkers.Op) bool {
+				return op.Kind == checkers.Put && op.Outcome == checkers.Committed && op.Start > 600*time.Millisecond && op.End < quiet
+			}), "no commit before the faults ended at %v", quiet)
+		})
+	}
+}
+
+// One monitor gave up on a writer that it did not hear, one kept granting its lease, and the third was away. They used to stay like that.
+func TestTwoMonitorsAgreeOnTheWriter(t *testing.T) {
+	_, plan := parsePlan(t, `scenario failover/register
+config cluster.monitors=3
+seed 1
+at 200ms pause monitor2
+at 200ms for 500ms cut db -> monitor
+at 4s quiet
+`)
+	runGreen(t, plan, run.Options{})
+}
+
+// A client used to draw the same unresponsive proxy again and again.
+func TestClientLeavesPausedProxy(t *testing.T) {
+	for seed := range 8 {
+		_, plan := parsePlan(t, fmt.Sprintf("scenario cache/register clients=1 timeout=1500ms\nseed %d\nat 200ms pause proxy1\nat 5s quiet\n", seed))
+		runGreen(t, plan, run.Options{})
+	}
+}
+
+func TestLostQuorumIsNoStall(t *testing.T) {
+	_, plan := parsePlan(t, "scenario quorum/register\nseed 1\nat 100ms zone c down\nat 100ms disk s2-m/hotlog stall\nat 3s quiet\n")
+	runGreen(t, plan, run.Options{})
+}
+
+// The default hunts of every design leave faults in place, and the check judges what commits under them.
+func TestHuntsLeaveFaultsInPlace(t *testing.T) {
+	testtier.FullOnly(t)
+	for _, sc := range experiments.Scenarios() {
+		if sc.Workload().Name != "register" || sc.Design().Faults == nil || strings.HasPrefix(sc.Name, "demo/") {
+			continue
+		}
+
+		isJudged := false
+		for seed := uint64(1); seed <= 200 && !isJudged; seed++ {
+			if plan := (search.Correlated{}).Plan(sc.Harness(), seed); strings.Contains(faults.Print(plan), faults.MarkResumed) {
+				service := serviceOf(runGreen(t, plan, run.Options{}))
+				isJudged = service.Check != "" && !service.Vacuous()
+			}
+		}
+		require.True(t, isJudged, sc.Name)
+	}
+}
+
+func TestDrainTruncatesTables(t *testing.T) {
+	for _, workload := range []string{"local/mixed", "streaming/mixed", "quorum/register table=indexed"} {
+		_, plan := parsePlan(t, "scenario "+workload+" keys=16 ops=200 think=5ms drain=30\nconfig heap.lines=4 pool.pages=64\nseed 1\n")
+		require.GreaterOrEqual(t, runGreen(t, plan, run.Options{}).Marks["vacuum.cut"], uint64(3), workload)
+	}
+}
+
+func TestErrorMeetsAwaitedRead(t *testing.T) {
+	_, plan := parsePlan(t, "scenario local/register clients=8 think=1ms\nconfig pool.pages=4 restart.delay=5ms\nseed 1\n"+
+		"after 3 io.awaited on db for 1us disk db-m/data eio-read\nat 1s quiet\n")
+	require.Positive(t, runGreen(t, plan, run.Options{}).Effects[0].Hits)
+}
+
+// BenchmarkGrowth runs every workload at one and ten times its size. The metric "growth" is the ratio of their CPU times.
+func BenchmarkGrowth(b *testing.B) {
+	for _, sc := range experiments.Scenarios() {
+		if sc.Design().Name != "local" || strings.HasPrefix(sc.Name, "demo/") {
+			continue
+		}
+		b.Run(sc.Workload().Name, func(b *testing.B) {
+			cost := func(ops int) float64 {
+				_, plan := parsePlan(b, fmt.Sprintf("scenario %s ops=%d\nseed 1\nat 200ms for 100ms kill db\n", sc.Name, ops))
+				start := testtier.CPUTime()
+				runGreen(b, plan, run.Options{})
+				return float64(testtier.CPUTime() - start)
+			}
+
+			var small, large float64
+			for b.Loop() {
+				small, large = small+cost(1000), large+cost(10_000)
+			}
+			b.ReportMetric(large/small, "growth")
+		})
+	}
+}

@@ -1,0 +1,176 @@
+package faults
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/sim"
+)
+
+// opsPerAimedCrash is how many client operations pay for one further crash.
+const opsPerAimedCrash = 16
+
+// hardToHit are the kinds of fault that often miss even when they are aimed, and so get a second chance.
+var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup, KindMisdirectRead}
+
+// AddAimedFaults adds brief faults to a plan of Correlated, each at a moment at which it is sure to take
+// effect. It also ends the faults once the clients are done, because an idle cluster costs much and shows little.
+// focus lists marks that the plan's settings make likely, and that get crashes and lagging followers.
+func AddAimedFaults(p Plan, s Space, focus ...string) Plan {
+	g, quiets, ok := reopen(p, s, "faults.aimed")
+	if !ok {
+		return p
+	}
+
+	if hasFaults := len(g.plan.Steps) > 0; hasFaults {
+		for _, k := range append(Kinds(), hardToHit...) {
+			if g.Chance(1, 4) {
+				g.aim(k)
+			}
+		}
+		if hasStorage(g) && g.Chance(1, 4) {
+			g.failAwaitedReads()
+		}
+		if g.Chance(1, 2) {
+			g.crashOften()
+		}
+		for _, mark := range focus {
+			g.lagAndCrashAt(mark)
+		}
+	}
+
+	// A quarter of the plans still let their last episodes run out.
+	if g.Chance(3, 4) {
+		done := Step{Trigger: OnMark(g.ops, sim.MarkOperation, "").After(reconnectTime), Action: Quiet{}}
+		quiets = []Step{done, quiets[len(quiets)-1]}
+	}
+	g.plan.Steps = append(g.plan.Steps, quiets...)
+	return g.plan
+}
+
+// aim adds a brief fault of one kind.
+func (g *generator) aim(k Kind) {
+	g.anchor, g.subject = OnMark(1+g.N(g.ops*7/8+1), sim.MarkOperation, ""), g.server()
+
+	switch k {
+	case KindEIORead:
+		g.aimAtDisks(sim.MarkIORead, DiskFaults{EIORead: Million})
+	case KindMisdirectRead:
+		g.aimAtDisks(sim.MarkIORead, DiskFaults{MisdirectRead: Million})
+	case KindEIOWrite:
+		g.aimAtDisks(sim.MarkIOWrite, DiskFaults{EIOWrite: Million})
+	case KindFull:
+		g.aimAtDisks(sim.MarkIOWrite, DiskFaults{Full: true})
+	case KindStall:
+		g.aimAtDisks(sim.MarkIOWrite, DiskFaults{Stall: true})
+	case KindFailSync:
+		g.subject = g.storageHost()
+		g.anchor = OnMark(g.count(g.ops/4), sim.MarkIOSync, g.subject)
+		g.failDisks(0, func(d DiskName) Action { return FailSync{d, 1} })
+	case KindDrop:
+		g.aimAtLinks(LinkFaults{Drop: Million / 4})
+	case KindCorrupt:
+		g.aimAtLinks(LinkFaults{Corrupt: Million / 4})
+	case KindDup:
+		g.aimAtLinks(LinkFaults{Dup: Million / 2})
+	case KindReorder:
+		g.aimAtLinks(LinkFaults{Reorder: Million / 2})
+	case KindKill, KindPowerOff, KindCut, KindDelay: // the episodes have many
+	default:
+		if a := g.action(k, g.anchor); a != nil && !g.mayLoseRequest(a) {
+			g.add(0, g.window(), a)
+		}
+	}
+}
+
+// aimAtDisks begins a disk fault within a call, and again at a step of a recovery, a copy or a repair.
+func (g *generator) aimAtDisks(call string, f DiskFaults) {
+	if len(g.storage) == len(g.spares) {
+		return
+	}
+	fault := func(d DiskName) Action { return Disk{d, f} }
+
+	// Many servers read their disks only when they start.
+	g.subject = oneOf(g, except(g.storage, g.spares...)...)
+	if down := g.brief(); call == sim.MarkIORead && g.Chance(1, 2) {
+		g.restart(0, down, g.subject)
+		g.failDisks(down+g.window(), fault)
+	} else {
+		g.anchor = OnMark(g.count(oneOf(g, 4, g.ops/4)), call, g.subject)
+		g.failDisks(g.window(), fault)
+	}
+
+	if marks := g.space.Profile.Transitions; len(marks) > 0 {
+		g.anchorAt(oneOf(g, marks...))
+		g.anchor.Count = g.count(8)
+		g.failDisks(g.brief(), fault)
+	}
+}
+
+// failAwaitedReads fails single reads for which other tasks are waiting.
+func (g *generator) failAwaitedReads() {
+	g.subject = oneOf(g, g.storage...)
+	for range 1 + g.N(6) {
+		g.anchor = OnMark(g.count(32), sim.MarkIOAwaited, g.subject)
+		g.failDisks(time.Microsecond, func(d DiskName) Action { return Disk{d, DiskFaults{EIORead: Million}} })
+	}
+}
+
+// failDisks gives all disks of the subject a fault, and then starts its process again if that has exited.
+func (g *generator) failDisks(length time.Duration, fault func(DiskName) Action) {
+	host := g.storageHost()
+	disks := g.disksOf(host)
+	if g.Chance(1, 2) { // the budget may allow only the first
+		slices.Reverse(disks)
+	}
+	for _, d := range disks {
+		g.add(0, length, fault(d))
+	}
+
+	if _, restarts := Lookup(g.plan.Config, "restart.delay"); !restarts {
+		g.add(length+reconnectTime, 0, Boot{host})
+	}
+}
+
+// aimAtLinks disturbs the leader's traffic with a few of its peers, while the clients are busy.
+func (g *generator) aimAtLinks(f LinkFaults) {
+	leader, length := g.leader(), g.window()+g.window()
+	peers := g.shuffled(g.peers(leader))
+	for _, peer := range peers[:min(3, len(peers))] {
+		if a := (Link{bothWays(leader, peer), f}); !g.mayLoseRequest(a) {
+			g.add(0, length, a)
+		}
+	}
+}
+
+// mayLoseRequest reports whether a fault could leave a client waiting for the whole minute of drawPatience.
+func (g *generator) mayLoseRequest(a Action) bool {
+	timeout, _ := Lookup(g.plan.Params, "timeout")
+	return timeout == FormatDuration(time.Minute) && Describe(a).BreaksConnections
+}
+
+// crashOften adds quick restarts in proportion to the operations. A recovery costs little beside the work between two of them.
+func (g *generator) crashOften() {
+	const most = 32
+	for range min(g.ops/opsPerAimedCrash, most) {
+		g.anchor, g.subject = OnMark(1+g.N(g.ops), sim.MarkOperation, "").After(g.upTo(g.latency)), g.server()
+		if g.Chance(1, 3) {
+			g.anchorAt(g.drawMark())
+		}
+		g.restart(0, g.brief(), g.subject)
+	}
+}
+
+// lagAndCrashAt makes followers lag, and crashes servers, shortly after a few occurrences of a mark.
+func (g *generator) lagAndCrashAt(mark string) {
+	for count := range 1 + g.N(4) {
+		g.anchor = OnMark(1+count, mark, "")
+		if followers := g.dispensable(); len(followers) > 0 && g.Chance(2, 3) {
+			lagging := g.alike(oneOf(g, followers...))
+			g.separate(g.window(), except(g.peers(lagging[0]), lagging...), lagging) // they may still answer their readers
+		}
+		if g.Chance(1, 2) {
+			g.restart(oneOf(g, 0, g.brief(), g.window()), g.brief(), g.server())
+		}
+	}
+}
