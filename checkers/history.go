@@ -146,3 +146,8 @@ func (h *History) Keyed() *History {
 	}
 	return h
 }
+
+// hasWorkers reports whether the operations name their clients' tasks, as those of a simulated run do.
+func (h *History) hasWorkers() bool {
+	return slices.ContainsFunc(h.Ops, func(o Op) bool { return o.Worker > 0 })
+}

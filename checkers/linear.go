@@ -244,7 +244,16 @@ func (c *Checker) describe(i int32) string {
 	if o.Kind == Put && o.Values[0] == 0 {
 		kind = "delete"
 	}
-	s := fmt.Sprintf("%s of client %d (op %d, events %s", kind, o.Client, o.ID, interval(o.Call, o.Return))
+
+	// A client takes a new number in the history after an unknown outcome. Plans and reports use that of its task.
+	client, role := o.Client, ""
+	if c.x.h.hasWorkers() {
+		if client = o.Worker; client == 0 {
+			role = ", the final check"
+		}
+	}
+
+	s := fmt.Sprintf("%s of client %d (op %d%s, events %s", kind, client, o.ID, role, interval(o.Call, o.Return))
 	lsn := o.Token
 	if o.Writes() && c.x.lsnOf[i] != 0 {
 		lsn = c.x.lsnOf[i]

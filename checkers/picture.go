@@ -76,7 +76,7 @@ func (c *Checker) decideGroup(root int32) Result {
 // annotate gives operations their tooltips and rows, and returns the number of each row's client, as reports have it.
 // A client continues in another row after an unknown outcome, because that operation stays open.
 func (c *Checker) annotate(ops []porcupine.Operation) (labels []string) {
-	workers, hasWorkers := map[int]int{}, slices.ContainsFunc(c.x.h.Ops, func(o Op) bool { return o.Worker > 0 })
+	workers, hasWorkers := map[int]int{}, c.x.h.hasWorkers()
 	for _, o := range ops {
 		if workers[o.ClientId] = o.ClientId; hasWorkers {
 			workers[o.ClientId] = c.x.h.Ops[o.Input.(step).i].Worker

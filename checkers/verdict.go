@@ -76,6 +76,8 @@ type Evidence struct {
 	Finding string `json:"finding,omitempty"`
 	// Origin describes an earlier event that led to the violation, such as the WAL record that removed a row.
 	Origin string `json:"origin,omitempty"`
+	// CrashLoop is the error with which a server kept exiting while the clients waited for it.
+	CrashLoop string `json:"crash_loop,omitempty"`
 	// Anomaly is the class of an isolation anomaly, such as "G-single" or "lost update".
 	Anomaly string `json:"anomaly,omitempty"`
 	// LostWrite says that a check other than "durable" misses an acknowledged write.

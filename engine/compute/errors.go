@@ -56,7 +56,11 @@ func errorOf(err error) *db.Error {
 	}
 	for _, c := range codes {
 		if errors.Is(err, c.err) {
-			return db.Errorf(c.code, c.hint, "%s", strings.TrimPrefix(err.Error(), c.code.String()+": "))
+			e = db.Errorf(c.code, c.hint, "%s", strings.TrimPrefix(err.Error(), c.code.String()+": "))
+			if unique, ok := errors.AsType[table.UniqueError](err); ok {
+				e.Index = unique.Index
+			}
+			return e
 		}
 	}
 	return db.StorageError(err, "look at the server's log")

@@ -3,7 +3,6 @@ package db
 import (
 	"fmt"
 	"strconv"
-	"strings"
 
 	"tornpage/engine/errkind"
 	"tornpage/engine/invariant"
@@ -54,6 +53,8 @@ type Error struct {
 	Text string // names the objects and values, at most 1,024 bytes
 	Hint string // what to do, if anything, at most 1,024 bytes
 
+	Index string // with CodeUnique: the index that has the key already, if that is known
+
 	kinds errkind.Set // of the cause of a StorageError
 }
 
@@ -67,23 +68,16 @@ func StorageError(cause error, hint string) *Error {
 	return &Error{Code: CodeStorage, Text: cause.Error(), Hint: hint, kinds: errkind.Of(cause)}
 }
 
+// UniqueViolation makes an Error with CodeUnique. what completes a sentence about the index.
+func UniqueViolation(table, index, what string) *Error {
+	return &Error{Code: CodeUnique, Text: fmt.Sprintf("index %q of table %q %s", index, table, what), Index: index}
+}
+
 // Kinds implements errkind.Carrier.
 func (e *Error) Kinds() errkind.Set { return e.kinds }
 
 // TooOld reports whether a replica asked the storage for a version that it has discarded.
 func (e *Error) TooOld() bool { return errkind.Is(e, errkind.ErrTooOld) }
-
-// Index returns the index that a unique violation names, or "". In the text of such an error,
-// the first word "index" that precedes quoted text gives the name.
-func (e *Error) Index() string {
-	_, rest, ok := strings.Cut(e.Text, `index "`)
-	if !ok || e.Code != CodeUnique {
-		return ""
-	}
-	quoted, _ := strconv.QuotedPrefix(`"` + rest)
-	name, _ := strconv.Unquote(quoted)
-	return name
-}
 
 // Error gives code, text and hint.
 func (e *Error) Error() string {

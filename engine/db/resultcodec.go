@@ -103,4 +103,10 @@ func (e *Error) code(c *codec.Codec) {
 		}
 	}
 	codeText(c, &e.Hint)
+
+	if e.Code == CodeUnique {
+		codeText(c, &e.Index)
+	} else if c.Decoding() {
+		e.Index = ""
+	}
 }

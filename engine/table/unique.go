@@ -98,8 +98,16 @@ func (t *Table) violation(ix *Index, entry []byte) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: index %q of table %q has the key %v already", ErrUnique, ix.def.Name, t.def.Name, key)
+	return UniqueError{fmt.Errorf("%w: index %q of table %q has the key %v already", ErrUnique, ix.def.Name, t.def.Name, key), ix.def.Name}
 }
+
+// UniqueError wraps ErrUnique, and names the index that has the key already.
+type UniqueError struct {
+	error
+	Index string
+}
+
+func (e UniqueError) Unwrap() error { return e.error }
 
 // hash is FNV-1a of an entry's key. Equal keys have equal bytes, since chars
 // are padded and alignment is zeros.

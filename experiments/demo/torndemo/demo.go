@@ -8,7 +8,6 @@ package torndemo
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -262,9 +261,6 @@ func (t *tornRun) mode() string {
 	return ""
 }
 
-// refusedPage finds the place in local's error about a page.
-var refusedPage = regexp.MustCompile(`(rel-\d+) block (\d+): .*LSN ([0-9A-F]+/[0-9A-F]+): checksum`)
-
 // recovered tells what the first boot after the cut did.
 func (t *tornRun) recovered() DemoRecovery {
 	r := DemoRecovery{Records: t.recovery.RedoRecords, Changes: t.recovery.RedoPages, Images: t.recovery.RedoImages}
@@ -273,8 +269,8 @@ func (t *tornRun) recovered() DemoRecovery {
 			continue
 		}
 		r.Refusal = strings.TrimPrefix(e.Reason, "does not open: ")
-		if at := refusedPage.FindStringSubmatch(r.Refusal); at != nil {
-			r.File, r.Block, r.LSN = at[1], at[2], at[3]
+		if id := checkers.Worst(t.Verdicts).Evidence.Page; id != nil && slices.Contains(t.torn(), int64(id.Block)) {
+			r.File, r.Block, r.LSN = t.file, fmt.Sprint(id.Block), t.cut.page(int64(id.Block)).LSN().String()
 		}
 		break
 	}

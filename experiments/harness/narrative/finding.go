@@ -185,3 +185,8 @@ func (f *Findings) StepsUntil(e *Episode) []int {
 		return slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Number == number && s.From > e.to })
 	})
 }
+
+// Precedes reports whether a step had begun when an episode did. A stall counts from the last success, which may be a little earlier.
+func (f *Findings) Precedes(number int, e *Episode) bool {
+	return slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Number == number && s.From <= e.from+longestPause })
+}

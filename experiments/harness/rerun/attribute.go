@@ -37,7 +37,7 @@ func Attribute(ctx context.Context, sc run.Scenario, m *run.Traced, cores int, r
 	causes := make([]*narrative.Cause, len(harms))
 	for i, e := range harms {
 		effect := Effect{Share: func(o *Outcome) float64 { return e.ShareIn(o.Effects) }, Margin: e.Margin(), Seeds: seeds}
-		if cause := r.findCause(effect, findings.StepsUntil(e)); cause != nil && r.explainsMost(cause, e) {
+		if cause := r.findCause(effect, findings.StepsUntil(e)); cause != nil && r.explainsMost(cause, e) && r.sparesSuffice(cause, e, findings) {
 			causes[i] = cause
 		}
 	}
@@ -69,16 +69,30 @@ func (r *Reruns) findCause(e Effect, steps []int) *narrative.Cause {
 // explainsMost reports whether at most half of an episode remains without the steps of its cause, on average over a few seeds.
 // Steps that only lengthen a stall a little would otherwise pass for its whole cause.
 func (r *Reruns) explainsMost(cause *narrative.Cause, e *narrative.Episode) bool {
-	const seeds = 3
-	var remainder float64
-	for n := range seeds {
-		rest := r.Outcome(Effect{}.reseeded(r.Without(cause.Steps()...), n))
-		if rest == nil {
-			return false
+	return r.remainderWithout(e, cause.Steps()...) <= 0.5
+}
+
+// sparesSuffice reports whether the spare steps of a cause can replace each other. That a step has a similar effect
+// once the others are gone is not enough: it must have begun in time for this episode, and bring about most of it.
+func (r *Reruns) sparesSuffice(cause *narrative.Cause, e *narrative.Episode, findings *narrative.Findings) bool {
+	return !slices.ContainsFunc(cause.Spare, func(step int) bool {
+		if !findings.Precedes(step, e) {
+			return true
 		}
-		remainder += e.RemainderIn(rest.Effects) / seeds
+		return cause.Enough == 1 && r.remainderWithout(e, except(cause.Spare, step)...) < 0.75*r.remainderWithout(e)
+	})
+}
+
+// remainderWithout returns the share of an episode that remains without some steps, on average over a few seeds.
+// A rerun that fails adds nothing, but Attribute then names no cause at all.
+func (r *Reruns) remainderWithout(e *narrative.Episode, steps ...int) (remainder float64) {
+	const seeds = 3
+	for n := range seeds {
+		if rest := r.Outcome(Effect{}.reseeded(r.Without(steps...), n)); rest != nil {
+			remainder += e.RemainderIn(rest.Effects) / seeds
+		}
 	}
-	return remainder <= 0.5
+	return remainder
 }
 
 // CompleteCause returns the cause of an effect that is known to need some steps, or nil if it has none. It tests

@@ -30,14 +30,10 @@ func breachOf(v checkers.Verdict) Breach {
 	return Breach{Check: v.Check, Result: v.Result, Cause: causeOf(v.What)}
 }
 
-var crashLoopDetail = regexp.MustCompile(`\S+ exited on \d+ consecutive starts: .*`)
-
 // GroupOf returns the breach under which a hunt lists a verdict. Crash loops are grouped by
 // the server's error, because the check's sentence only says who was waiting for the server.
 func GroupOf(v checkers.Verdict) Breach {
-	if v.Check == "progress" {
-		v.What = cmp.Or(crashLoopDetail.FindString(strings.Join(v.Details, "\n")), v.What)
-	}
+	v.What = cmp.Or(v.Evidence.CrashLoop, v.What)
 	return breachOf(v)
 }
 

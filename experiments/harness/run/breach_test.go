@@ -9,14 +9,13 @@ import (
 )
 
 func TestCrashLoopsAreGroupedByTheirError(t *testing.T) {
-	group := func(what, detail string) Breach {
-		details := []string{"the database stalls: db keeps exiting", detail, "db (boot 1) exited at event 7: disk full"}
-		return GroupOf(checkers.Verdict{Check: "progress", Result: checkers.Broken, What: what, Details: details})
+	group := func(what, crashLoop string) Breach {
+		return GroupOf(checkers.Verdict{Check: "progress", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{CrashLoop: crashLoop}})
 	}
 	const client, audit = "worker 1 committed nothing", "the final audit did not finish"
 
 	redo := group(client, "db exited on 12 consecutive starts: no tuple at item 2")
-	require.Equal(t, redo, group(audit, "after the final crash, db exited on 23 consecutive starts: no tuple at item 11"))
+	require.Equal(t, redo, group(audit, "db exited on 23 consecutive starts: no tuple at item 11"))
 	require.NotEqual(t, redo, group(client, "db exited on 12 consecutive starts: bad checksum"))
-	require.Equal(t, audit, group(audit, "db exited once").Cause)
+	require.Equal(t, audit, group(audit, "").Cause)
 }

@@ -3,9 +3,7 @@ package run
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"tornpage/checkers"
@@ -136,11 +134,7 @@ func (m *Traced) withContext(v checkers.Verdict) checkers.Verdict {
 		return v
 	}
 
-	v.What, v.Details = m.nameClients(v.What), slices.Clone(v.Details)
-	for i, detail := range v.Details {
-		v.Details[i] = m.nameClients(detail)
-	}
-
+	v.Details = slices.Clip(v.Details)
 	if e := m.Evidence.LastError(v.Evidence.Worker); v.Check == "progress" && v.Result == checkers.Broken && e.Count > 0 {
 		v.Details = append(v.Details, fmt.Sprintf("the client got this error %s: %s", format.Plural(e.Count, "time"), e.Text))
 	}
@@ -148,28 +142,4 @@ func (m *Traced) withContext(v checkers.Verdict) checkers.Verdict {
 		v.Details = append([]string{"the database stalls: " + text}, v.Details...)
 	}
 	return v
-}
-
-// clientOfOperation matches how package checkers names an operation.
-var clientOfOperation = regexp.MustCompile(`client -?\d+ \(op (\d+)`)
-
-// nameClients gives each client in a checker's text the number of its process, which plans and
-// reports use. A history has other numbers, because a client takes a new one after an unknown outcome.
-func (m *Traced) nameClients(text string) string {
-	if m.History == nil {
-		return text
-	}
-
-	return clientOfOperation.ReplaceAllStringFunc(text, func(match string) string {
-		id, _ := strconv.ParseInt(clientOfOperation.FindStringSubmatch(match)[1], 10, 64)
-		i := slices.IndexFunc(m.History.Ops, func(o checkers.Op) bool { return o.ID == id })
-		switch {
-		case i < 0:
-			return match
-		case m.History.Ops[i].Worker == 0:
-			// Users' patterns match this text, and may expect a client's number.
-			return fmt.Sprintf("client 0 (op %d, the final check", id)
-		}
-		return fmt.Sprintf("client %d (op %d", m.History.Ops[i].Worker, id)
-	})
 }

@@ -90,6 +90,7 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 		v.Result, v.What = checkers.Broken, x.Unfinished
 	}
 	if err := x.CrashLoop(); err != nil && !v.Green() {
+		v.Evidence.CrashLoop = err.Error()
 		if x.PoweredOff { // the count began anew there, so it can differ from that of the timeline
 			err = fmt.Errorf("after the final crash, %w", err)
 		}

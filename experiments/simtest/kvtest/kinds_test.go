@@ -155,7 +155,7 @@ func TestBudget(t *testing.T) {
 	s.Budget = faults.Budget{Claims: []faults.Claim{{Kinds: []faults.Kind{faults.KindPowerOff}}}}
 	w := watch(t, "TestStore", run(s), testtier.Pick("seeds=5", "seeds=30"))
 	require.Empty(t, w.errors)
-	require.Regexp(t, "faults that struck: power-off; hash", w.logs[0])
+	require.Regexp(t, "faults that took effect: power-off; hash", w.logs[0])
 
 	require.NoError(t, os.WriteFile("lie.plan", []byte(`tornpage plan 1
 scenario TestStore

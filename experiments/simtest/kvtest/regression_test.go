@@ -98,9 +98,9 @@ func TestCommentsSelectNearbySchedules(t *testing.T) {
 		comments, nearby, want string
 		fails                  bool
 	}{
-		"written by hand":    {broken, "", "", `^x.plan is green$`, false},
+		"written by hand":    {broken, "", "", `^x.plan passes$`, false},
 		"asked for":          {broken, "", "30", `failed [1-9]\d* of 30 now`, true},
-		"turned off":         {broken, failed, "0", `^x.plan is green$`, false},
+		"turned off":         {broken, failed, "0", `^x.plan passes$`, false},
 		"old plan":           {broken, failed, "", `failed [1-9]\d* of 20 now \(the plan records no earlier rate\)`, true},
 		"old plan, fixed":    {correct, failed, "", `failed 0 of 500 now`, false},
 		"frequent failure":   {correct, failed + "# nearby: failed 9 of 20\n", "", `failed 9 of 20 when saved; 0 of 20 now\n`, false},

@@ -58,7 +58,7 @@ func TestRunScript(t *testing.T) {
 	crash := kvtest.At(200*ms).Crash("store").For(5*ms).Set("clients", "2").Set("ops", "60")
 	w := run(scenario(files), crash)
 	require.Empty(t, w.errors)
-	require.Contains(t, w.logs[0], "faults that struck: power-off")
+	require.Contains(t, w.logs[0], "faults that took effect: power-off")
 
 	for want, script := range map[string]kvtest.Script{
 		"never took effect:\n  after 1 typo on store kill store": crash.AtMark("store", "typo").Kill("store"),

@@ -58,7 +58,7 @@ func TestPass(t *testing.T) {
 	w := watch(t, "TestStore", run(scenario(files)), "seeds=12")
 	require.Empty(t, w.errors)
 	require.Len(t, w.logs, 1)
-	require.Regexp(t, `^seeds 1 to 12: \d+s simulated in \d+\.\d\ds \(\d+x\), \d+ crash points, faults that struck: kill, power-off, .*; hash [0-9a-f]{16}$`, w.logs[0])
+	require.Regexp(t, `^seeds 1 to 12: \d+s simulated in \d+\.\d\ds \(\d+x\), \d+ crash points, faults that took effect: kill, power-off, .*; hash [0-9a-f]{16}$`, w.logs[0])
 	require.Equal(t, "12", w.attrs["tornpage.seeds"])
 	require.True(t, strings.HasSuffix(w.logs[0], w.attrs["tornpage.hash"]))
 	require.NoDirExists(t, "testdata")
@@ -98,7 +98,7 @@ func TestFailureIsKept(t *testing.T) {
 	fixed := watch(t, "TestStore", run(scenario(files)), fewSeeds)
 	require.Empty(t, fixed.errors)
 	require.Regexp(t, `failed [1-9]\d* of \d+ when saved; 0 of \d+ now$`, fixed.logs[0])
-	require.Equal(t, "kept plans, all green now: 1", fixed.logs[1])
+	require.Equal(t, "saved failures that pass now: 1", fixed.logs[1])
 	require.Len(t, fixed.logs, 3)
 
 	require.NoError(t, os.WriteFile(kept[0], []byte("tornpage plan 1\nscenario x\nat noon kill store\n"), 0o600))

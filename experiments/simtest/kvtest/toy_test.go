@@ -72,5 +72,5 @@ func TestToy(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "store_test.go"), []byte(mended), 0o600))
 	out, passed = goTest("-v", "-run=^TestStore$", ".")
 	require.True(t, passed, "%s", out)
-	require.Contains(t, out, "kept plans, all green now: 1")
+	require.Contains(t, out, "saved failures that pass now: 1")
 }

@@ -49,12 +49,12 @@ func TestAcceptError(t *testing.T) {
 		scenario    plaingo.Scenario
 		fault, want string
 	}{
-		{"retries", retries, "accept-error", `(?s)too many open files; retrying.*is green`},
-		{"exits", stopsAccepting(log.Fatal), "accept-error", `(?s)too many open files\n.*too many open files\n.*is green`},
-		{"panics", stopsAccepting(log.Panic), "accept-error", `(?s)panic: accept.*is green`},
+		{"retries", retries, "accept-error", `(?s)too many open files; retrying.*passes`},
+		{"exits", stopsAccepting(log.Fatal), "accept-error", `(?s)too many open files\n.*too many open files\n.*passes`},
+		{"panics", stopsAccepting(log.Panic), "accept-error", `(?s)panic: accept.*passes`},
 		{"stops-accepting", stopsAccepting(log.Print), "accept-error", `progress broken`},
 		// Saved plans have this fault, which must go on waiting for the open of a file.
-		{"no-descriptor", stopsAccepting(log.Print), "no-descriptor", `is green`},
+		{"no-descriptor", stopsAccepting(log.Print), "no-descriptor", `passes`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			replay(t, c.scenario, onlyReads+"\nafter 1 accept.ends on store for 10ms call store "+c.fault, c.want)

@@ -158,7 +158,7 @@ func TestReportSuggestsShowsUnsyncedWrites(t *testing.T) {
 	replay(t, s, plan, "set `ShowsUnsyncedWrites: true`")
 
 	s.ShowsUnsyncedWrites = true
-	replay(t, s, plan, "is green")
+	replay(t, s, plan, "passes")
 }
 
 // A race has hundreds of delays. When the time is over, the report must not rerun the plan without each.

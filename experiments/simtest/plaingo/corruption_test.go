@@ -27,5 +27,5 @@ func refusesDamage() plaingo.Scenario {
 }
 
 func TestDamagedServerMayRefuseToStart(t *testing.T) {
-	replay(t, refusesDamage(), "ops=20\nat 200ms operator flip-bit r1", `(?s)panic: the identity file is damaged.*r1 +stays down.*is green`)
+	replay(t, refusesDamage(), "ops=20\nat 200ms operator flip-bit r1", `(?s)panic: the identity file is damaged.*r1 +stays down.*passes`)
 }

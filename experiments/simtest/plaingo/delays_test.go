@@ -15,8 +15,8 @@ import (
 func TestDelaySteps(t *testing.T) {
 	for step, want := range map[string]string{
 		"at 10ms delay store main.go:15 100ms":         `(?s)waits for 100ms before main.go:15.*custom broken: counter: two clients got`,
-		"at 10ms delay store main.go:14 100ms":         `(?s)waits for 100ms before main.go:14.*is green`,
-		"at 10ms delay store main.go:14 1h":            `(?s)waits for 1h0m0s before main.go:14.*is green`, // it ends with the faults
+		"at 10ms delay store main.go:14 100ms":         `(?s)waits for 100ms before main.go:14.*passes`,
+		"at 10ms delay store main.go:14 1h":            `(?s)waits for 1h0m0s before main.go:14.*passes`, // it ends with the faults
 		"at 10ms delay store mian.go:15 100ms":         `warning: step 1 \(delay store mian.go:15 100ms\) had no effect`,
 		"at 10ms delay c1 main.go:15 100ms":            `unknown server "c1"`,
 		"after 1 io.sync delay store main.go:15 100ms": `a delay needs a fixed time`,
@@ -55,7 +55,7 @@ func TestOnlyLongDelaysExcuseAnExit(t *testing.T) {
 	})
 	const step = onlyReads + "\nat 100ms delay store plaingo_test/delays_test.go:51 "
 	replay(t, s, step+"20ms", `exits broken.*too slow`)
-	replay(t, s, step+"21ms", `(?s)too slow.*is green`)
+	replay(t, s, step+"21ms", `(?s)too slow.*passes`)
 }
 
 func TestSpinLockOutlastsADelay(t *testing.T) {
@@ -67,5 +67,5 @@ func TestSpinLockOutlastsADelay(t *testing.T) {
 			locked.Store(false)
 		})))
 	})
-	replay(t, s, "ops=40 writes=0 think=20ms\nat 20ms delay store plaingo_test/delays_test.go:67 200ms", `(?s)waits for 200ms.*is green`)
+	replay(t, s, "ops=40 writes=0 think=20ms\nat 20ms delay store plaingo_test/delays_test.go:67 200ms", `(?s)waits for 200ms.*passes`)
 }

@@ -47,8 +47,8 @@ func TestErrorFailureNamesItsRace(t *testing.T) {
 func TestFaultsAndTimeoutsExplainErrors(t *testing.T) {
 	s := scenario(plaingo.Server{Package: "./testdata/store"})
 	s.ErrorFailures = []string{"."}
-	replay(t, s, "ops=20 writes=100\nafter 3 rename.ends on store for 1ms kill store", "is green")
-	replay(t, s, "ops=20 writes=100 timeout=50ms\nafter 3 rename.begins on store for 500ms call store stall", "is green")
+	replay(t, s, "ops=20 writes=100\nafter 3 rename.ends on store for 1ms kill store", "passes")
+	replay(t, s, "ops=20 writes=100 timeout=50ms\nafter 3 rename.begins on store for 500ms call store stall", "passes")
 }
 
 func TestServersErrorIsNotBlamedOnTheNetwork(t *testing.T) {

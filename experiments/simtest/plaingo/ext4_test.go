@@ -26,7 +26,7 @@ func TestExt4(t *testing.T) {
 		{"data", replaceUnsynced, "old new", "", "ext4: allows this"},
 		{"order", moveByLink, "old", redraw, "ext4: only POSIX"},
 		{"file-sync", replaceAndSyncFile, "new", redraw, "ext4: only POSIX"},
-		{"setting", moveByLink, "old", redraw + " fs.ext4=on", "is green"},
+		{"setting", moveByLink, "old", redraw + " fs.ext4=on", "passes"},
 		{"invalid", moveByLink, "old", redraw + " fs.ext4=maybe", "fs.ext4.*fix the plan"},
 	} {
 		t.Run(c.name, func(t *testing.T) { replay(t, updatesOnce(c.update, c.accepted), slowOps+"\n"+c.config, c.want) })

@@ -194,7 +194,7 @@ func TestSizeLimits(t *testing.T) {
 	replay(t, s, "ops=10", `(?s)recovery broken: Put of an? \w+ key does not work.*too long.*set Scenario.MaxValueSize`)
 
 	s.MaxKeySize, s.MaxValueSize = 4, 64
-	replay(t, s, "ops=30 keys=500", `is green`)
+	replay(t, s, "ops=30 keys=500", `passes`)
 	replay(t, s, "ops=10 keys=501", `MaxKeySize allows at most keys=500`)
 }
 
@@ -237,7 +237,7 @@ func TestShortRecovery(t *testing.T) {
 	s.LogFailures = []string{"request 100"}
 	const plan = "ops=1000 writes=0\nconfig load.period=500ms"
 	replay(t, s, plan, `assertion broken`)
-	replay(t, s, plan+" recovery.short=on", `is green`)
+	replay(t, s, plan+" recovery.short=on", `passes`)
 }
 
 func TestProbesFillMaxValueSize(t *testing.T) {

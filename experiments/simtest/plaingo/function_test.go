@@ -118,7 +118,7 @@ func TestTLSAndSIGTERM(t *testing.T) {
 		_, err := s.Get(ctx, key)
 		return err
 	}
-	replay(t, s, onlyReads+"\nconfig sigterm=100ms", `(?s)hello world\n.*HTTP/2.0.*receives SIGTERM.*shut down: <nil>.*hello world\n.*HTTP/2.0.* is green`)
+	replay(t, s, onlyReads+"\nconfig sigterm=100ms", `(?s)hello world\n.*HTTP/2.0.*receives SIGTERM.*shut down: <nil>.*hello world\n.*HTTP/2.0.* passes`)
 }
 
 func TestHangShowsGoroutines(t *testing.T) {
@@ -219,5 +219,5 @@ func TestCgoIsRefused(t *testing.T) {
 func TestOldSDKRunsWithoutAssertions(t *testing.T) {
 	s := scenario(plaingo.Server{Package: ".", Dir: "testdata/oldsdk"})
 	s.Evicts = true // it stores nothing
-	replay(t, s, onlyReads, `is green`)
+	replay(t, s, onlyReads, `passes`)
 }

@@ -33,7 +33,7 @@ func TestPauseWidensARareRace(t *testing.T) {
 
 func TestHoldsAreLogged(t *testing.T) {
 	s := withFollowers(keyValue(""), "")
-	replay(t, s, "ops=60\nconfig hold.syncs=20ms", `(?s)the sync of /data/\w+ is held back for .*is green`)
-	replay(t, s, "ops=60\nconfig hold.messages=20ms", `(?s)a message of \d+ bytes from \w+ is held back for .*is green`)
-	replay(t, s, "ops=60\nconfig goroutines.pause=20ms", `(?s)goroutine \d+ is paused for \S+ in \S+ at \w+.go:\d+.*is green`)
+	replay(t, s, "ops=60\nconfig hold.syncs=20ms", `(?s)the sync of /data/\w+ is held back for .*passes`)
+	replay(t, s, "ops=60\nconfig hold.messages=20ms", `(?s)a message of \d+ bytes from \w+ is held back for .*passes`)
+	replay(t, s, "ops=60\nconfig goroutines.pause=20ms", `(?s)goroutine \d+ is paused for \S+ in \S+ at \w+.go:\d+.*passes`)
 }

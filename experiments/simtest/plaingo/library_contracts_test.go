@@ -88,7 +88,7 @@ func TestLibraryActions(t *testing.T) {
 		compact func(*plaingo.Operator) error
 		want    string
 	}{
-		{"correct", func(*plaingo.Operator) error { compactJournal(); return nil }, "(?s)ends compact library.*is green"},
+		{"correct", func(*plaingo.Operator) error { compactJournal(); return nil }, "(?s)ends compact library.*passes"},
 		{"loses writes", func(*plaingo.Operator) error { truncateJournal(); syncPath("journal"); return nil },
 			`(?s)durable broken.*destroyed: [^\n]*at event \d+\n +in \S+truncateJournal`},
 		{"fails", func(*plaingo.Operator) error { return errors.New("busy") }, "operator broken: action compact on library still fails"},

@@ -57,7 +57,7 @@ func TestLibraryPassesWithoutNetworkFaults(t *testing.T) {
 	setFlag(t, "tornpage.strategy", "dense,swarm,sweep")
 
 	output := outputOf(t, s)
-	struck := regexp.MustCompile(`faults that struck: [^;]*`).FindString(output)
+	struck := regexp.MustCompile(`faults that took effect: [^;]*`).FindString(output)
 	if !strings.Contains(struck, "power-off") || regexp.MustCompile(`cut|drop|delay|dup|reorder|corrupt|slow-nic`).MatchString(struck) {
 		t.Errorf("want a pass with crashes and without network faults:\n%s", output)
 	}
@@ -97,7 +97,7 @@ func TestLibraryIsClosedAfterItsCalls(t *testing.T) {
 	}
 	s.Open = func() error { log.Print("opened"); return nil }
 	s.Close = func() error { return fmt.Errorf("closed with %d calls", calls.Load()) }
-	replay(t, s, "ops=20 writes=0 think=0s\nconfig sigterm=250ms", `(?s)opened.*Close: closed with 0 calls.*opened.*is green`)
+	replay(t, s, "ops=20 writes=0 think=0s\nconfig sigterm=250ms", `(?s)opened.*Close: closed with 0 calls.*opened.*passes`)
 }
 
 func TestLibraryReportsMentionNoConnection(t *testing.T) {

@@ -136,7 +136,7 @@ func TestReplayOffersAFieldBeforeAPattern(t *testing.T) {
 	replay(t, s, plan, "option: .*set `Durability: plaingo.DurabilityPrefix`")
 
 	s.Survives = plaingo.Kills
-	replay(t, s, plan, "is green")
+	replay(t, s, plan, "passes")
 	replay(t, s, plan+"\nat 500ms for 1ms power-off library-m", "option: .*delete the saved plan. It has a fault that Survives leaves out")
 }
 

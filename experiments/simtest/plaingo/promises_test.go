@@ -49,5 +49,5 @@ func TestUnsyncedReadNeedsItsPromise(t *testing.T) {
 	s := scenario(plaingo.Server{Package: "./testdata/unsynced"})
 	replay(t, s, plan, "Dirty read of key 0")
 	s.ShowsUnsyncedWrites = true
-	replay(t, s, plan, "is green")
+	replay(t, s, plan, "passes")
 }

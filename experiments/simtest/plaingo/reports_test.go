@@ -53,7 +53,7 @@ func drainsFor(drain time.Duration) plaingo.Scenario {
 
 func TestSlowShutdown(t *testing.T) {
 	const plan = "ops=100 keys=1 writes=20\nconfig sigterm=500ms"
-	t.Run("in-time", func(t *testing.T) { replay(t, drainsFor(800*time.Millisecond), plan, `is green`) })
+	t.Run("in-time", func(t *testing.T) { replay(t, drainsFor(800*time.Millisecond), plan, `passes`) })
 	t.Run("killed", func(t *testing.T) {
 		replay(t, drainsFor(time.Hour), plan, `(?s)durable broken.*timeline.*store receives SIGTERM\.\n.*`+
 			`store receives SIGKILL, because it has not exited within 1s after SIGTERM\.\n.*store has restarted`)
@@ -125,7 +125,7 @@ func TestLostDeliveryMustReturn(t *testing.T) {
 
 	const plan = "ops=20"
 	replay(t, losesAnswer("endless-lease"), plan, `queue broken: .* never delivered within 2m0s without faults or a restart`)
-	replay(t, losesAnswer("long-lease"), plan, `is green`)
+	replay(t, losesAnswer("long-lease"), plan, `passes`)
 }
 
 func TestDefaultPlansFindAnEndlessLease(t *testing.T) {

@@ -262,7 +262,7 @@ func TestUnsyncedDataCanAllBeLost(t *testing.T) {
 	})
 	s.LogFailures = []string{"found [1-9]"}
 	const crashes = "\nat 100ms for 1ms power-off store-m\nat 200ms for 1ms power-off store-m\nat 300ms for 1ms power-off store-m"
-	replay(t, s, onlyReads+"\nconfig fs.unsynced=lost"+crashes, "is green")
+	replay(t, s, onlyReads+"\nconfig fs.unsynced=lost"+crashes, "passes")
 	replay(t, s, onlyReads+crashes, "found [1-9]")
 }
 

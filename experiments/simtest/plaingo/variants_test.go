@@ -41,7 +41,7 @@ func racyCounter() plaingo.Scenario {
 
 func TestPreemptionBetweenStatements(t *testing.T) {
 	const plan = "ops=200 think=4ms\nconfig seed.offset=1"
-	replay(t, racyCounter(), plan, `is green`)
+	replay(t, racyCounter(), plan, `passes`)
 	for _, setting := range []string{"statements.delay", "goroutines.statements"} {
 		replay(t, racyCounter(), plan+"\nconfig statements.rate=50 "+setting+"=20ms", `(?s)a goroutine waits for \S+ before main.go:\d+.*custom broken: counter: two clients got`)
 	}

@@ -64,10 +64,10 @@ func TestServerMustListenAgain(t *testing.T) {
 func TestFinalCrashFollowsSkipFaults(t *testing.T) {
 	for _, c := range []struct{ mode, skip, want string }{
 		{"nosync", "kill", "durable broken"},
-		{"nosync", "power-off zone-down", "is green"},
+		{"nosync", "power-off zone-down", "passes"},
 		{"memory", "power-off zone-down", "durable broken"},
 		{"memory", "power-off zone-down kill", "durable broken"},
-		{"memory", "power-off zone-down kill sigterm", "is green"},
+		{"memory", "power-off zone-down kill sigterm", "passes"},
 	} {
 		s := keyValue(c.mode)
 		s.SkipFaults = strings.Fields(c.skip)
@@ -103,14 +103,14 @@ func TestSilentFeedFails(t *testing.T) {
 func TestLogLines(t *testing.T) {
 	s := keyValue("")
 	s.LogMarks = map[string]string{"empty": "recovered 0"}
-	replay(t, s, "ops=4\nafter 1 empty for 1ms kill db", `(?s)recovered 0 changes.*recovered 0 changes.*is green`)
+	replay(t, s, "ops=4\nafter 1 empty for 1ms kill db", `(?s)recovered 0 changes.*recovered 0 changes.*passes`)
 	s.LogFailures = []string{"recovered [1-9]"}
 	replay(t, s, "ops=10", `assertion broken: db logged a line that matches .*\n.*recovered \d+ changes`)
 }
 
 func TestReplacedDisk(t *testing.T) {
 	s := withFollowers(keyValue(""), "")
-	replay(t, s, "ops=60\nat 200ms operator replace-disk r1", `(?s)replaces the disk of r1.*is green`)
+	replay(t, s, "ops=60\nat 200ms operator replace-disk r1", `(?s)replaces the disk of r1.*passes`)
 	replay(t, s, "ops=60\nat 200ms operator replace-disk db", `linear broken`)
 }
 

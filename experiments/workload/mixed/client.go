@@ -238,7 +238,7 @@ func (c *client) checkError(err error) {
 	case c.OnReplica && (e.Code == db.CodeNoTable || e.Code == db.CodeNoIndex): // it has not come to them
 	case e.Code == db.CodeRequest, e.Code == db.CodeNotNull, e.Code == db.CodeLimit, e.Code == db.CodeNotSupported,
 		e.Code == db.CodeNoTable, e.Code == db.CodeNoIndex,
-		e.Code == db.CodeUnique && e.Index() == mixedByValue: // no value is written twice
+		e.Code == db.CodeUnique && e.Index == mixedByValue: // no value is written twice
 		c.l.Report("client %d received an unexpected error: %v", c.Worker, e)
 	}
 }

@@ -139,7 +139,7 @@ func (s *session) createIndex(name string, index *row.Index) error {
 		}
 		_, err := s.txn.runAll(entries...)
 		if err == proto.ErrDuplicate {
-			return db.Errorf(db.CodeUnique, "", "index %q of table %q has a key twice", index.Name, name)
+			return db.UniqueViolation(name, index.Name, "has a key twice")
 		}
 		return err
 	})

@@ -2,6 +2,7 @@ package sqlnode
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 
 	"tornpage/engine/db"
@@ -63,7 +64,7 @@ func writeError(t *proto.Schema, values []row.Value, ops []proto.Op, results []p
 	}
 	for i, index := range t.Def.Indexes {
 		if results[failed].Err == proto.ErrDuplicate && bytes.Equal(ops[failed].Key, t.HashKeyOfRow(i, values)) {
-			return db.Errorf(db.CodeUnique, "", "index %q of table %q has the key %v already", index.Name, t.Def.Name, t.Keys[i].Pick(nil, values))
+			return db.UniqueViolation(t.Def.Name, index.Name, fmt.Sprintf("has the key %v already", t.Keys[i].Pick(nil, values)))
 		}
 	}
 	return results[failed].Err

@@ -67,7 +67,7 @@ func translate(err error) *pgerr.Error {
 			e.Code, e.Message, e.Detail = pgerr.OutOfRange, "integer out of range", cause.Text
 		}
 	case db.CodeUnique:
-		if e.Constraint = cause.Index(); e.Constraint != "" {
+		if e.Constraint = cause.Index; e.Constraint != "" {
 			e.Message, e.Detail = "duplicate key value violates unique constraint "+strconv.Quote(e.Constraint), cause.Text
 		}
 	}

@@ -41,7 +41,7 @@ func (d *Driver) kept() bool {
 		return false
 	}
 	if len(files) > 0 && !d.lostStatement {
-		d.t.Logf("kept plans, all green now: %d", len(files))
+		d.t.Logf("saved failures that pass now: %d", len(files))
 	}
 	return true
 }
@@ -58,7 +58,7 @@ func (d *Driver) only(file string) {
 		opt.Log = func(at time.Duration, process, line string) { d.t.Logf("%12v %-8s %s", at, process, line) }
 	}
 	if d.replay(file, opt) && !d.lostStatement {
-		d.t.Logf("%s is green", file)
+		d.t.Logf("%s passes", file)
 	}
 	if err := stops.err(); err != nil {
 		d.t.Errorf("simtest: %v", err)

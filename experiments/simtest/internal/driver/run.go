@@ -260,11 +260,11 @@ func (d *Driver) seeds() {
 
 // summary is what a pass says, in one line.
 func (d *Driver) summary(all *search.Totals, wall time.Duration) string {
-	s := fmt.Sprintf("seeds %d to %d: %.0fs simulated in %.2fs (%.0fx), %d crash points, faults that struck: %s",
+	s := fmt.Sprintf("seeds %d to %d: %.0fs simulated in %.2fs (%.0fx), %d crash points, faults that took effect: %s",
 		d.opt.first, d.opt.first+all.Seeds-1, all.Virtual.Seconds(), wall.Seconds(), all.Virtual.Seconds()/max(wall, 1).Seconds(),
 		all.Kills+all.PowerOffs, join(all.Struck))
 	if never := all.NeverStruck(); len(never) > 0 && d.swept == 0 { // a sweep says itself what it has left out
-		s += "; WARNING, planned and never struck: " + join(never)
+		s += "; WARNING, planned but never took effect: " + join(never)
 	}
 	if disks := d.sc.Space.Names.Disks; d.cfg.Custom && !d.cfg.RealProcesses && d.steps == nil && len(disks) > 1 && !losesDisks(d.sc.Budget) {
 		s += "; no disk was lost, so replication was not tested: set Scenario.DiskLosses"
