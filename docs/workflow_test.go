@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWorkflows checks the workflow in ci.md, and the project's own, with actionlint. It is skipped
+// TestWorkflows checks the workflow in tools/ci.md, and the project's own, with actionlint. It is skipped
 // where that is missing; .ci/run installs it if it has micromamba.
 func TestWorkflows(t *testing.T) {
-	page, err := os.ReadFile("ci.md")
+	page, err := os.ReadFile("tools/ci.md")
 	require.NoError(t, err)
 	workflow := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, workflow)
@@ -35,7 +35,7 @@ func TestWorkflowsUseAVerifiedGoRelease(t *testing.T) {
 	verified := string(regexp.MustCompile(`var verified = .*`).Find(edits))
 
 	workflows, _ := filepath.Glob("../.github/workflows/*.yml")
-	for _, file := range append(workflows, "ci.md") {
+	for _, file := range append(workflows, "tools/ci.md") {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		version := regexp.MustCompile(`go-version: "(.*?)"`).FindSubmatch(text)

@@ -127,7 +127,7 @@ func TestHostedCopy(t *testing.T) {
 			t.Skip("plaingo needs Linux")
 		}
 		s := &userShell{t, s.dir, s.env}
-		example := regexp.MustCompile("(?s)```go\n(package main.*?)```").FindStringSubmatch(fileText(t, "../../docs/plaingo.md"))[1]
+		example := regexp.MustCompile("(?s)```go\n(package main.*?)```").FindStringSubmatch(fileText(t, "../../docs/tools/plaingo.md"))[1]
 		s.write("store/simtest/store_test.go", strings.ReplaceAll(example, `"`+program.Module+"/", `"`+m.Path+"/"))
 		s.run("cd store; go mod init example.com/store; cd simtest; go mod init example.com/store/simtest")
 		s.run(fmt.Sprintf("cd store/simtest; go get %s/experiments/simtest/plaingo@%s", m.Path, m.Version))

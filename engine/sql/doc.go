@@ -1,5 +1,5 @@
 // Package sql executes a subset of PostgreSQL's SQL on any backend of package db.
-// docs/sql.md summarizes the subset, and README.md in this folder lists all of it.
+// docs/tools/sql.md summarizes the subset, and README.md in this folder lists all of it.
 //
 // A process has one Engine, and a Session for each client. Session.Query is the
 // simple query protocol; Prepare, Execute and Sync are the extended one.

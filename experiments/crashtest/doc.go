@@ -13,7 +13,7 @@
 // of the one before, so a failure is reported under the mildest model in which it
 // was found. It is reduced to the earliest crash and the fewest lost operations,
 // explained with their call sites and the missing sync, and saved in
-// testdata/crashtest/TEST/. The manual is docs/crash.md. internal/crash/README.md has the
+// testdata/crashtest/TEST/. The manual is docs/tools/crash.md. internal/crash/README.md has the
 // models' rules, the controls and the system calls that are recorded.
 //
 // # Failures

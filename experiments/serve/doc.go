@@ -41,7 +41,7 @@
 //   - With --cache, messages and rows above 64 KiB that all sessions relay at once: 128 MiB.
 //     53200, and the session ends.
 //   - Time to begin the startup message: 10 s. To authenticate: 30 s. Connection closed.
-//   - Nesting: See docs/sql.md. 54001.
+//   - Nesting: See docs/tools/sql.md. 54001.
 //
 // A message above 16 MiB ends the session. The server first reads it to its end, unless the
 // client pauses for 10 s, so that the client receives the error.

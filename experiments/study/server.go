@@ -13,7 +13,7 @@ const BaselinePrefix = describe.FigurePrefix
 
 // Server is a real server that "tornpage calibrate" has watched. A study with one first
 // compares a simulation of that server with what was observed, and scales long checkpoint
-// cycles and large data down. See docs/your-server.md.
+// cycles and large data down. See docs/tools/your-server.md.
 type Server struct{ calibration describe.Calibration }
 
 // NewServer returns the server that a file describes. settings have normalized keys, and

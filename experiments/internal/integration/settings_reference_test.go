@@ -43,7 +43,7 @@ var topics = []topic{
 		prefixes: "clients ops only reroute after think stress horizon timeout demand keys group writes mix table deletes drain reread value. rate soak history."},
 	{title: "Scheduling and replay", prefixes: "sched seed. fork."},
 	{title: "Go servers", prefixes: "goroutines. statements. gc. hold. sigterm tcp. load. recovery.short fs.",
-		note: "Plans that [`plaingo`](plaingo.md) saves have these settings, beside those for clients, scheduling, disks and the network.\n" +
+		note: "Plans that [`plaingo`](tools/plaingo.md) saves have these settings, beside those for clients, scheduling, disks and the network.\n" +
 			"A key such as `app.NAME` holds the value of one of the test's own `Scenario.Settings`.\n" +
 			"The keys `fs.commit`, `fs.sync-errors`, `recovery.probes` and `recovery.shutdown` are accepted and have no effect."},
 	{title: "Protection against torn pages",

@@ -30,7 +30,7 @@
 // Cleanup, RandReader and Scenario.SeedCryptoRand help to run libraries that were
 // not written for the simulator. For code with goroutines see packages plaingo and crashtest.
 //
-// The manual is docs/kvtest.md.
+// The manual is docs/tools/kvtest.md.
 //
 // # After the faults
 //

@@ -14,7 +14,7 @@
 // For a library, Scenario.Open replaces Servers. Put and Get test a linearizable key-value store.
 // Scenario.Contracts adds transactions, logs, queues, change feeds, convergence and contracts of your own,
 // and Scenario.Actions what an operator does meanwhile. Faults, shrinking, saved plans, reports and flags
-// are those of package kvtest. The manual is docs/plaingo.md and docs/contracts.md. README.md in this
+// are those of package kvtest. The manual is docs/tools/plaingo.md and docs/tools/contracts.md. README.md in this
 // folder describes the search and the rarer options.
 //
 // # How it works

@@ -3,7 +3,7 @@
 // fewer checkpoints, and how long its delta chains would be on a page server.
 //
 // Analyze makes one pass over the log, with memory proportional to the number of
-// distinct pages, plus a bounded sample of their changes. docs/your-server.md is the manual.
+// distinct pages, plus a bounded sample of their changes. docs/tools/your-server.md is the manual.
 //
 // This package is not supported API and may change in any release.
 //

@@ -287,7 +287,7 @@ func (r *rehearsal) refusal() error {
 	if lines == nil {
 		return nil
 	}
-	reason := errors.New("the SQL cannot run; docs/sql.md describes the supported subset")
+	reason := errors.New("the SQL cannot run; docs/tools/sql.md describes the supported subset")
 	tooLarge := isTooLarge(r.loadError) || len(r.blockers) == 1 && isTooLarge(r.blockers[0])
 	if r.env.Mode != scenario.Measured && len(lines) == 1 && tooLarge {
 		reason = scenario.ErrTooLargeToCheck

@@ -35,7 +35,7 @@ lost writes and isolation anomalies. The same seed always gives the same run.
 
 Start with: tornpage demo
 
-To test your own Go server or library with go test, see docs/plaingo.md.
+To test your own Go server or library with go test, see docs/tools/plaingo.md.
 README.md shows the four uses, and leads to the rest of the manual.
 
 Exit codes:

@@ -27,7 +27,7 @@ func New(code, format string, args ...any) *Error {
 
 // Unsupported returns the error for a feature outside the subset.
 func Unsupported(format string, args ...any) *Error {
-	return New(FeatureNotSupported, "%s is not supported", fmt.Sprintf(format, args...)).WithHint("docs/sql.md lists the supported SQL.")
+	return New(FeatureNotSupported, "%s is not supported", fmt.Sprintf(format, args...)).WithHint("docs/tools/sql.md lists the supported SQL.")
 }
 
 // WithHint sets the hint and returns e.

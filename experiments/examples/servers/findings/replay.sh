@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Replays the findings of docs/findings.md and of README.md, and fails if one no longer shows.
+# Replays the findings of docs/tools/findings.md and of README.md, and fails if one no longer shows.
 #
 #   findings/replay.sh                 all of them
 #   findings/replay.sh FOLDER NAME     one, with its explanation; the page's column "Replay" has these two words
@@ -61,7 +61,7 @@ elif (($# > 1)); then
 fi
 
 # Every row of a table with the column "Replay" counts, so that a row without a valid command fails.
-rows=$(awk -F'|' '!/^\|/ { table = 0 } table && !/^\|-/ { gsub(/`/, ""); print $(NF - 1) } /\| Replay \|$/ { table = 1 }' ../../docs/findings.md servers/findings/README.md)
+rows=$(awk -F'|' '!/^\|/ { table = 0 } table && !/^\|-/ { gsub(/`/, ""); print $(NF - 1) } /\| Replay \|$/ { table = 1 }' ../../docs/tools/findings.md servers/findings/README.md)
 missing=0
 while read -r folder name; do
 	if [[ -n $name ]] && replay "$folder" "$name" </dev/null >"$work/output" 2>&1; then
