@@ -25,7 +25,6 @@
 //	<!-- end -->
 //
 // The template gets the command's JSON, or its plain output if the command ends with "# text".
-// A "go test" command gives its plain output.
 // In place of a command, a figure can name a page whose tables it summarizes. The soak fails if a
 // figure is stale. One that is marked "slow figure" is checked only by ".ci/soak figures".
 // These commands regenerate the cheap figures, and one slow figure:
@@ -129,8 +128,24 @@ func TestLinks(t *testing.T) {
 		}
 	}
 	for name := range readPages(t) {
-		assert.True(t, linked[name], "nothing links to %s; add it to the list in README.md", name)
+		assert.True(t, linked[name], "nothing links to %s; add it to docs/README.md", name)
 	}
+}
+
+// TestLength keeps the manual short. To make room, leave a topic out, or move it beside its code.
+func TestLength(t *testing.T) {
+	generated := []string{"claims.md", "cli.md", "settings.md"}
+	words := map[string]int{} // by folder
+	pages := readPages(t)
+	for name, text := range pages {
+		if !slices.Contains(generated, filepath.Base(name)) {
+			words[filepath.ToSlash(filepath.Dir(name))] += len(strings.Fields(text))
+		}
+	}
+
+	assert.LessOrEqual(t, len(strings.Fields(pages["README.md"])), 900, "the README")
+	assert.LessOrEqual(t, words["docs"], 18_000, "the first part")
+	assert.LessOrEqual(t, words["docs"]+words["docs/tools"], 26_000, "both parts")
 }
 
 // TestNamedPages finds messages, comments and scripts that name a page which does not exist.

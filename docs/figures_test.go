@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -85,7 +84,7 @@ func figureTemplates(t *testing.T) *template.Template {
 // TestFigureMarks finds mistyped comments, which would leave a figure unchecked.
 func TestFigureMarks(t *testing.T) {
 	templates := figureTemplates(t)
-	for name, text := range readPages(t) {
+	for name, text := range readTree(t, ".md") {
 		figures := figureBlock.FindAllStringSubmatch(text, -1)
 		assert.Len(t, figures, len(figureMark.FindAllString(text, -1)), "%s has a malformed figure comment", name)
 		for _, m := range figures {
@@ -101,7 +100,7 @@ func TestFigures(t *testing.T) {
 		testtier.FullOnly(t)
 	}
 	binary, templates := buildCommand(t), figureTemplates(t)
-	for name, text := range readPages(t) {
+	for name, text := range readTree(t, ".md") {
 		figures := figureBlock.FindAllStringSubmatch(text, -1)
 		figures = slices.DeleteFunc(figures, func(m []string) bool { return m[1] != "" && !*slow })
 		if len(figures) == 0 {
@@ -158,12 +157,6 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		}
 
 		e := parseExample(t, o.Command, "")
-		if strings.HasPrefix(o.Command, "go test ") {
-			o.Text = runGoTest(t, e)
-			outputs = append(outputs, o)
-			continue
-		}
-
 		wantsText := slices.Contains(e.args, "--markdown") || strings.HasSuffix(o.Command, " # text")
 		o.Command = strings.TrimSuffix(o.Command, " # text")
 		if !wantsText {
@@ -188,16 +181,6 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		outputs = append(outputs, o)
 	}
 	return outputs
-}
-
-// runGoTest runs a "go test" command in the checkout, without the variables by which .ci/run limits seeds.
-func runGoTest(t *testing.T, e example) string {
-	command := exec.CommandContext(t.Context(), "go", e.args...)
-	command.Dir = ".."
-	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "TORNPAGE_") })
-	out, err := command.CombinedOutput()
-	require.NoError(t, err, "%s\n%s", e.line, out)
-	return string(out)
 }
 
 // replaceFigure reads the page again, so that edits made during a long run are kept.

@@ -50,23 +50,22 @@ func TestPrototypingShowsTheExample(t *testing.T) {
 	require.Contains(t, readPages(t)[prototypingPage], strings.ReplaceAll(string(source), "\r", ""))
 }
 
-// TestReadmeShowsTestedCode requires each Go block of the README to be a part of a program that other tests run.
-func TestReadmeShowsTestedCode(t *testing.T) {
+// TestPagesShowTestedCode requires the first test of the README and of the guide to plaingo to be one that other tests run.
+func TestPagesShowTestedCode(t *testing.T) {
 	oneLine := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	pages := readPages(t)
-	guides := oneLine(pages[prototypingPage] + pages[filepath.Join("docs", "plaingo.md")])
-	library := oneLine(strings.ReplaceAll(readText(t, "../experiments/simtest/plaingo/library_test.go"), "syncDir)", "true)"))
 
-	for _, block := range codeBlock.FindAllStringSubmatch(pages["README.md"], -1) {
-		if block[1] != "go" {
-			continue
-		}
-		assert.Contains(t, guides, oneLine(block[2]))
-		if _, fields, isScenario := strings.Cut(block[2], "plaingo.Scenario{"); isScenario {
-			fields, _, _ = strings.Cut(fields, "})")
-			assert.Contains(t, library, oneLine(fields))
-		}
+	// Package simtest runs the code of testing.md, and compares the output.
+	_, section, _ := strings.Cut(pages["README.md"], "## Test with seeds")
+	for _, block := range codeBlock.FindAllStringSubmatch(section, 2) {
+		assert.Contains(t, pages[filepath.Join("docs", "testing.md")], block[2])
 	}
+
+	library := strings.ReplaceAll(readText(t, "../experiments/simtest/plaingo/library_test.go"), "syncDir)", "true)")
+	_, fields, isShown := strings.Cut(pages[filepath.Join("docs", "tools", "plaingo.md")], "plaingo.Scenario{")
+	require.True(t, isShown)
+	fields, _, _ = strings.Cut(fields, "})")
+	assert.Contains(t, oneLine(library), oneLine(fields))
 }
 
 // TestPolicyPrototype builds the page's files outside the module's tree, and runs its hunts. The slow

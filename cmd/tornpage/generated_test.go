@@ -43,6 +43,9 @@ func TestGenerated(t *testing.T) {
 
 const commandConventions = `## Conventions
 
+- The exit code is 0 if all checks passed, 1 if a check failed or a goal was missed, and 2 if the result is inconclusive.
+  It is 3 if two runs that must be identical differ, and 64 for invalid arguments or input.
+- Every command takes --json and --no-color.
 - Results go to standard output. Progress, warnings and "next:" hints go to standard error.
 - FILE is a [plan](plans.md) or a [bundle](failures.md); "-" reads standard input. [Settings](settings.md) have their own page.
 - Output paths are checked before the work starts. A command replaces only a file that you name as an output, and never an input.
@@ -58,7 +61,6 @@ func commandReference() string {
 	root := commands.New(&app.App{})
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Commands\n\n%s`tornpage COMMAND --help` describes a command, with its flags and examples.\n\n", generatedNotice)
-	fmt.Fprintf(&b, "```text\n%s\n\nFlags of every command:\n%s```\n\n", root.Long, root.PersistentFlags().FlagUsages())
 
 	b.WriteString("| Command | Purpose |\n|---|---|\n")
 	var list func(parent *cobra.Command)

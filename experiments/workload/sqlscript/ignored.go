@@ -62,7 +62,7 @@ func describeIgnored(v *scenario.Values) []string {
 		if kinds == nil {
 			return nil
 		}
-		return []string{fmt.Sprintf("%s: accepted without effect: %s; see docs/tools/sql.md", w.initFile.Path(), strings.Join(kinds, ", "))}
+		return []string{fmt.Sprintf("%s: accepted without effect: %s; see engine/sql/README.md", w.initFile.Path(), strings.Join(kinds, ", "))}
 	}))
 	return describe.(func() []string)()
 }

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/text"
@@ -11,8 +12,10 @@ import (
 	"tornpage/internal/suggest"
 )
 
-// The overview gives a summary of each command of mainGroup, and only names the others.
-const mainGroup, otherGroup = "Main", "Other"
+const otherGroup = "Other"
+
+// The overview gives a summary of these commands, and only names the others.
+var mainCommands = []string{"hunt", "list", "run", "replay", "study", "demo", "lab", "play"}
 
 // setUpHelp makes help fit 80 columns, and makes an unknown help topic a usage error.
 func setUpHelp(a *app.App, root *cobra.Command) {
@@ -40,17 +43,25 @@ func setUpHelp(a *app.App, root *cobra.Command) {
 // overview returns the help of the root command, which must fit one screen.
 func overview(root *cobra.Command) string {
 	help := fmt.Sprintf("%s\n\nUsage: %s COMMAND [flags]\n\n", root.Long, root.CommandPath())
-	names := map[string][]string{}
+	names, summaries := map[string][]string{}, map[string]string{}
 	for _, c := range root.Commands() {
-		names[c.GroupID] = append(names[c.GroupID], c.Name())
-		if c.GroupID == mainGroup {
-			help += fmt.Sprintf("  %-7s %s\n", c.Name(), c.Short)
+		if slices.Contains(mainCommands, c.Name()) {
+			summaries[c.GroupID] += fmt.Sprintf("  %-7s %s\n", c.Name(), c.Short)
+		} else {
+			names[c.GroupID] = append(names[c.GroupID], c.Name())
 		}
 	}
 
-	help += "\nMore commands, which COMMAND --help and docs/cli.md describe:\n"
-	for _, g := range root.Groups()[1:] { // the first is mainGroup
-		help += fmt.Sprintf("  %-27s %s\n", g.Title+":", strings.Join(names[g.ID], ", "))
+	for _, g := range root.Groups() {
+		others := strings.Join(names[g.ID], ", ")
+		switch {
+		case summaries[g.ID] == "":
+			help += fmt.Sprintf("%s: %s\n", g.Title, others)
+		case others == "":
+			help += fmt.Sprintf("%s:\n%s", g.Title, summaries[g.ID])
+		default:
+			help += fmt.Sprintf("%s:\n%s  Also: %s\n", g.Title, summaries[g.ID], others)
+		}
 	}
 	return help + "\n" + root.Flags().FlagUsages()
 }

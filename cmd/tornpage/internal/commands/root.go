@@ -35,8 +35,7 @@ lost writes and isolation anomalies. The same seed always gives the same run.
 
 Start with: tornpage demo
 
-To test your own Go server or library with go test, see docs/tools/plaingo.md.
-README.md shows the four uses, and leads to the rest of the manual.
+docs/README.md lists the manual's pages, also those on writing a Go test.
 
 Exit codes:
    0  all checks passed
@@ -104,14 +103,14 @@ func addCommands(a *app.App, root *cobra.Command) {
 		title    string
 		commands []*cobra.Command
 	}{
-		{mainGroup, []*cobra.Command{teach.DemoCommand(a), runs.ListCommand(a), runs.RunCommand(a), runs.HuntCommand(a),
-			runs.ReplayCommand(a), measure.StudyCommand(a), teach.PlayCommand(a), teach.LabCommand(a)}},
-		{"Find failures", []*cobra.Command{runs.SweepCommand(a), guarantees.Command(a), runs.CheckCommand(a), crashcmd.Command(a)}},
-		{"Debug a failure", []*cobra.Command{runs.ShowCommand(a), runs.ShrinkCommand(a), runs.DiffCommand(a), runs.ExportCommand(a), runs.PlanCommand(a)}},
-		{"Study your own PostgreSQL", []*cobra.Command{calibrate.Command(a), measure.WhatifCommand(a)}},
-		{"Compare with real systems", []*cobra.Command{measure.ClaimsCommand(a), measure.ValidateCommand(a), measure.ExperimentCommand(a)}},
+		{"Test with seeds", []*cobra.Command{runs.ListCommand(a), runs.RunCommand(a), runs.HuntCommand(a), runs.PlanCommand(a),
+			runs.SweepCommand(a), guarantees.Command(a), mergeCommand(a)}},
+		{"Replay a failure", []*cobra.Command{runs.ReplayCommand(a), runs.ShowCommand(a), runs.ShrinkCommand(a), runs.DiffCommand(a), runs.ExportCommand(a)}},
+		{"Prototype trade-offs", []*cobra.Command{measure.StudyCommand(a), measure.ClaimsCommand(a), measure.ValidateCommand(a), measure.ExperimentCommand(a)}},
+		{"Teach", []*cobra.Command{teach.DemoCommand(a), teach.PlayCommand(a), teach.LabCommand(a)}},
+		{"Your own program or server", []*cobra.Command{crashcmd.Command(a), runs.CheckCommand(a), calibrate.Command(a), measure.WhatifCommand(a), serve.ServeCommand(a)}},
 		{"Test tornpage itself", []*cobra.Command{selftest.DeterminismCommand(a), selftest.AuditCommand(a), selftest.ZooCommand(a)}},
-		{otherGroup, []*cobra.Command{serve.ServeCommand(a), mergeCommand(a), versionCommand(a)}},
+		{otherGroup, []*cobra.Command{versionCommand(a)}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
 		for _, c := range g.commands {

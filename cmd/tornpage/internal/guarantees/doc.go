@@ -9,6 +9,13 @@
 //     seeds, and stops at the first violation.
 //   - The first violation of a cell is shrunk, and saved as a plan.
 //
+// Besides "held" and "broken", a cell can say:
+//
+//   - FAILED: A run violated a promised guarantee. The exit code is 1, and JSON has "broken" with "declared".
+//   - untested: No run had anything to judge. The exit code is 2 if the guarantee is promised.
+//   - stalls: The data was kept, but no server could serve it.
+//   - unbroken: It is not promised, yet no run violated it. Either the promise or the search is too weak.
+//
 // The rows that are modelled on PostgreSQL's streaming replication are compared with the stored results of package postgres.
 //
 // The table depends on the seeds alone, and not on the number of jobs.

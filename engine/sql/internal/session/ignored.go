@@ -17,7 +17,7 @@ func (s *Session) noteIgnored(commands []string) {
 		if s.ignored == nil {
 			s.ignored = map[string]int{}
 			s.ctx.Notice(pgerr.New(pgerr.Warning, "%s is accepted without effect", command).WithSeverity("WARNING").
-				WithHint("Later statements of this session that are accepted without effect get no warning. docs/tools/sql.md lists them."))
+				WithHint("Later statements of this session that are accepted without effect get no warning. engine/sql/README.md lists them."))
 		}
 		s.ignored[command]++
 	}
