@@ -21,6 +21,10 @@ type Metrics struct {
 	// WALDiffers is set by the runner too. A workload calls it, also before the window, with each
 	// reason why PostgreSQL would write another volume of WAL.
 	WALDiffers func(reason string)
+
+	// Copies is set while an image policy runs that is asked about so many copies of each page. Add then divides by it.
+	Copies     uint64
+	remainders map[string]uint64
 }
 
 // histogramMax is an hour in nanoseconds.
@@ -36,9 +40,18 @@ func Record(h *hdrhistogram.Histogram, value int64) {
 
 // Add increases a counter.
 func (m *Metrics) Add(name string, n uint64) {
-	if m != nil && m.Active {
-		m.Counters[name] += n
+	if m == nil || !m.Active {
+		return
 	}
+
+	if m.Copies > 1 {
+		if m.remainders == nil {
+			m.remainders = map[string]uint64{}
+		}
+		sum := m.remainders[name] + n
+		n, m.remainders[name] = sum/m.Copies, sum%m.Copies
+	}
+	m.Counters[name] += n
 }
 
 // Observe adds a value to a histogram.

@@ -165,7 +165,8 @@ func TestLimitOnARateHoldsAtFullSize(t *testing.T) {
 		}), NoCrashes, "window.settle=32")
 
 		mine := r.Arms[1].Points[0]
-		assert.InEpsilon(t, perSecond, mine.Metrics["granted_per_txn"]*mine.Metrics[Throughput], 0.15, name)
+		assert.InEpsilon(t, perSecond, mine.Metrics["granted_per_txn"]*mine.Metrics[Throughput], 0.05, name)
+		assert.InEpsilon(t, perSecond, mine.Metrics[ImageBytes]*mine.Metrics[Throughput]/page.Size, 0.15, name)
 		assert.Positive(t, *mine.UnprotectedWrites, name)
 	}
 }

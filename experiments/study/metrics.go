@@ -13,7 +13,6 @@ import (
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
@@ -132,6 +131,8 @@ type Point struct {
 	// ExtrapolatedBytes is what the study added to the run's page images per transaction,
 	// to give their average over a whole checkpoint cycle. It can be negative.
 	ExtrapolatedBytes float64 `json:"extrapolated_image_bytes_per_txn,omitempty"`
+	// SamplingError is how many more bytes of images per transaction the run logged than its policy gave the full-size server.
+	SamplingError float64 `json:"image_sampling_error,omitempty"`
 	// WALCopies is how often that counts in each other metric that contains WAL.
 	WALCopies  map[string]float64 `json:"wal_copies,omitempty"`
 	WALDiffers []string           `json:"wal_differs,omitempty"` // see Measurement.WALDiffers
@@ -156,7 +157,7 @@ func (p *Point) figures() figures.Point {
 	if len(waits) == 0 {
 		waits = p.Waits
 	}
-	return figures.Point{Metrics: p.Metrics, WALCopies: p.WALCopies, Images: p.images, WALDiffers: p.WALDiffers, Series: p.Series,
+	return figures.Point{Metrics: p.Metrics, WALCopies: p.WALCopies, Images: p.images, SamplingError: p.SamplingError, WALDiffers: p.WALDiffers, Series: p.Series,
 		Waits: waits, LockWaits: p.LockWaits, Backpressure: p.Backpressure, Resources: p.Resources, CycleCheckpoints: p.CycleCheckpoints}
 }
 
@@ -194,6 +195,7 @@ func windowPoint(trial Trial, m *bench.Measurement, extra []Metric) Point {
 	p.addCliff(CommitP99, m.CommitLatency)
 	p.addCliff(PageReadP99, m.PageReadLatency)
 	p.addStorageFigures(m)
+	p.SamplingError = samplingError(m)
 	p.DataBytes, p.WALDiffers = float64(m.DataBytes), m.WALDiffers
 	p.Resources, p.WholeCycles = figures.Resources(m, p.Waits), m.WholeCycles
 	p.Cycles, p.CycleCheckpoints, p.Unsettled, p.HiddenRedo = m.RedoCycles, m.CycleCheckpoints, m.Unsettled, m.HiddenRedo
@@ -232,7 +234,7 @@ func standardMetrics(m *bench.Measurement) map[string]float64 {
 		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs,
 	}
 	for name, n := range m.Counters {
-		if !strings.HasPrefix(name, setting.UnprotectedWrites) { // those cover more than the window
+		if !isPolicyCounter(name) {
 			totals[snakeCase.Replace(name)+perTxn] = n
 		}
 	}

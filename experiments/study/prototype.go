@@ -2,9 +2,11 @@ package study
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
+	"tornpage/engine/page"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
@@ -42,8 +44,29 @@ func (p *Point) describePrototype(r *run.Result) {
 // isBuiltInFigure reports whether a counter or a histogram belongs to the built-in design that a user's is made from.
 func isBuiltInFigure(name string) bool {
 	isReconstruction := slices.ContainsFunc(reconstructionMetrics, func(m Metric) bool { return m.Key == name+perTxn || m.Key == name+"_p99" })
-	return isReconstruction || strings.HasPrefix(name, setting.UnprotectedWrites) ||
+	return isReconstruction || isPolicyCounter(name) ||
 		name+perTxn == layerUploads || strings.HasPrefix(name, "ingest_bytes_shard")
+}
+
+// isPolicyCounter reports whether a counter serves the study of an image policy, and is no figure for the user.
+func isPolicyCounter(name string) bool {
+	return strings.HasPrefix(name, setting.UnprotectedWrites) || strings.HasPrefix(name, setting.ImagesOfCopies)
+}
+
+// samplingError returns Point.SamplingError.
+func samplingError(m *bench.Measurement) float64 {
+	logged, wanted := float64(m.Counters[setting.ImagesSimulated]), float64(m.Counters[setting.ImagesOfCopies])
+
+	// The other copies are asked a little later, so the counts differ slightly at the ends of the window.
+	if m.Commits == 0 || math.Abs(logged-wanted) <= 0.02*wanted+1 {
+		return 0
+	}
+
+	imageSize := float64(page.Size)
+	if m.Images > 0 {
+		imageSize = float64(m.ImageBytes) / float64(m.Images)
+	}
+	return (logged - wanted) * imageSize / float64(m.Commits)
 }
 
 // comparableOwnMetrics leaves out the counters that only one arm of a pair has. The other may do as much, and not count it.

@@ -13,3 +13,9 @@ const (
 	UnprotectedWrites = "unprotected_page_writes"     // that redo could not have repaired
 	FirstUnprotected  = UnprotectedWrites + "_from_s" // the time of the first, in seconds of the policy's clock
 )
+
+// Counters of the images that such a policy has asked for during the window, on pages that stand for several.
+const (
+	ImagesOfCopies  = "policy_images"            // the mean over all copies
+	ImagesSimulated = ImagesOfCopies + "_logged" // of the copy that the simulation follows
+)

@@ -106,7 +106,13 @@ func (p *LocalPolicy) copiesOf(state local.PageState) *pageCopies {
 }
 
 // askAbout calls one of the user's functions about the nth copy of a page. It overwrites the page's LSN.
-func (p *LocalPolicy) askAbout(policy func(local.PageState) bool, state local.PageState, n int, pageLSN, lastImage wal.LSN) bool {
+func (p *LocalPolicy) askAbout(policy func(local.PageState) bool, c *pageCopies, state local.PageState, n int, pageLSN, lastImage wal.LSN) bool {
+	// The repeated changes of a hot page come too regularly, so the policy's counters take only the followed one.
+	if metrics := p.view.simulated.Metrics; c.isHot {
+		defer func(wasActive bool, copies uint64) { metrics.Active, metrics.Copies = wasActive, copies }(metrics.Active, metrics.Copies)
+		metrics.Active, metrics.Copies = metrics.Active && !p.view.isExtra, 1
+	}
+
 	state.Page.SetLSN(p.enlarge(pageLSN))
 	state.ID, state.RedoStart, state.LastImage = p.view.copyOf(state.ID, n), p.enlarge(state.RedoStart), p.enlarge(lastImage)
 	return policy(state)
@@ -117,7 +123,7 @@ func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, s
 	pageLSN := state.Page.LSN()
 	defer state.Page.SetLSN(pageLSN) // the page is that of the buffer pool
 	p.view.call(func() {
-		answer = p.askAbout(policy, state, 0, max(pageLSN, c.hotChange), max(state.LastImage, c.hotImage))
+		answer = p.askAbout(policy, c, state, 0, max(pageLSN, c.hotChange), max(state.LastImage, c.hotImage))
 	})
 
 	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
@@ -161,14 +167,20 @@ func (p *LocalPolicy) onChange(state local.PageState) bool {
 func (p *LocalPolicy) onWrite(state local.PageState) bool {
 	c := p.copiesOf(state)
 	answer := p.decide(p.user.OnWrite, c, state)
-	addImage := func(n int) { c.copies[n].images = c.copies[n].images.WithImage(max(p.currentLSN(), state.RedoStart+1)) }
+	isHot := c.isHot
+	addImage := func(n int) {
+		c.copies[n].images = c.copies[n].images.WithImage(max(p.currentLSN(), state.RedoStart+1))
+		if !isHot {
+			p.countImage(n)
+		}
+	}
 	if answer {
 		addImage(0)
 	}
 
 	if !c.isHot { // a hot page is written no more often than the simulated one
 		p.repeat(state, func(n int, state *local.PageState) {
-			if p.askAbout(p.user.OnWrite, *state, n, c.copies[n].lsn, c.copies[n].images.Last) {
+			if p.askAbout(p.user.OnWrite, c, *state, n, c.copies[n].lsn, c.copies[n].images.Last) {
 				addImage(n)
 			}
 		})
@@ -191,6 +203,9 @@ func (p *LocalPolicy) Appended(m *wal.MTR, end wal.LSN) {
 			takesImage: flags&(wal.NoImage|wal.Implied) == 0, isHint: m.Rmgr() == wal.RmgrXLOG,
 		}
 		made.apply(&c.copies[0], end, c.wantsImage)
+		if !c.isHot && made.addsImage(c.wantsImage) {
+			p.countImage(0)
+		}
 
 		if c.asked.ID == id {
 			p.repeatChange(c, made)
@@ -209,17 +224,38 @@ func (p *LocalPolicy) repeatChange(c *pageCopies, made change) {
 		state.RedoStart = p.redoStart
 		if !isHot {
 			own := &c.copies[n]
-			made.apply(own, p.currentLSN(), p.askAbout(p.user.OnChange, *state, n, own.lsn, own.images.Last))
+			wantsImage := p.askAbout(p.user.OnChange, c, *state, n, own.lsn, own.images.Last)
+			made.apply(own, p.currentLSN(), wantsImage)
+			if made.addsImage(wantsImage) {
+				p.countImage(n)
+			}
 			return
 		}
 
 		own := &c.copies[0]
-		if p.askAbout(p.user.OnChange, *state, 0, max(own.lsn, c.hotChange), max(own.images.Last, c.hotImage)) && made.takesImage {
+		if p.askAbout(p.user.OnChange, c, *state, 0, max(own.lsn, c.hotChange), max(own.images.Last, c.hotImage)) && made.takesImage {
 			c.hotImage = p.currentLSN()
 		}
 		c.hotChange = p.currentLSN()
 	})
 }
+
+// countImage notes an image of a page's nth copy. Under a tight limit, the simulated copies get more than their
+// share, because the questions come in clumps. A study therefore corrects its WAL volume to the mean of all copies.
+func (p *LocalPolicy) countImage(n int) {
+	metrics := p.view.simulated.Metrics
+	if n == 0 {
+		metrics.Add(setting.ImagesSimulated, 1)
+	}
+
+	before := metrics.Copies
+	metrics.Copies = uint64(p.view.factor)
+	metrics.Add(setting.ImagesOfCopies, 1)
+	metrics.Copies = before
+}
+
+// addsImage reports whether the record has an image only because the policy wants one.
+func (c change) addsImage(wantsImage bool) bool { return wantsImage && c.takesImage && !c.isForced }
 
 // apply notes a record that ends at an LSN in one copy of a page.
 func (c change) apply(to *pageCopy, end wal.LSN, wantsImage bool) {

@@ -61,14 +61,14 @@ func (v *View) call(f func()) {
 
 	v.clock += time.Duration(v.meanGap)
 	clockshift.Set(world, v.clock-world.Now())
-	v.isInCall = true
+	v.isInCall, v.simulated.Metrics.Copies = true, uint64(v.factor)
 	defer v.endCall()
 	f()
 }
 
 func (v *View) endCall() {
 	clockshift.Set(v.simulated.World, 0)
-	v.isInCall, v.isExtra = false, false
+	v.isInCall, v.isExtra, v.simulated.Metrics.Copies = false, false, 0
 }
 
 // repeat schedules a question about a page for each of the copies 1 to N-1. Each copy gets its questions in their order.
@@ -100,7 +100,7 @@ func (v *View) catchUp() { v.askUntilNow(leastBacklog) }
 // catchUpForTimer keeps some questions back, or the next followed one would be the first to profit from the timer.
 func (v *View) catchUpForTimer() { v.askUntilNow(leastBacklog + smallestBatch) }
 
-// askUntilNow spreads questions over the time since the last one. The policy's counters and CPU time do not count meanwhile.
+// askUntilNow spreads questions over the time since the last one. The policy's CPU time does not count meanwhile.
 func (v *View) askUntilNow(backlogToKeep int) {
 	gap, others := v.present()-v.clock, v.factor-1
 	available := v.backlog - backlogToKeep*others
@@ -114,9 +114,9 @@ func (v *View) askUntilNow(backlogToKeep int) {
 	pace := 0.5 + 0.5*float64(available)/float64((usualBacklog-leastBacklog)*others)
 	step := max(time.Duration(v.meanGap/pace), gap/time.Duration(available)) + 1
 
-	world, metrics := v.simulated.World, v.simulated.Metrics
-	simulated, wasActive := world.Now(), metrics.Active
-	v.isInCall, v.isExtra, metrics.Active = true, true, false
+	world := v.simulated.World
+	simulated := world.Now()
+	v.isInCall, v.isExtra, v.simulated.Metrics.Copies = true, true, uint64(v.factor)
 	defer v.endCall()
 
 	// A followed question comes between two batches, as one more transaction would. In the
@@ -129,7 +129,6 @@ func (v *View) askUntilNow(backlogToKeep int) {
 		clockshift.Set(world, v.clock-simulated)
 		v.askNext()
 	}
-	metrics.Active = wasActive
 }
 
 // askNext asks one question. A batch goes to the back of the queue when it has had one of its turns.

@@ -34,6 +34,8 @@ const (
 
 // Point is the part of one run's results that this stage needs.
 type Point struct {
+	SamplingError float64 // bytes of images per transaction that the run has beyond those of the full-size server
+
 	Metrics    map[string]float64
 	WALCopies  map[string]float64 // see Copies
 	Images     Correction         // that Metrics include

@@ -101,7 +101,7 @@ func correctImages(r plan.Run, p Point, l describe.Load) Correction {
 		}
 		l.Changed = l.Unscaled
 		surplus := (l.ImageBytes(writes) - l.ImageBytes(writes*r.Scale)/r.Scale) / writes * l.WriteShare
-		return Correction{Bytes: -min(surplus, p.Metrics[ImageBytes])}
+		return Correction{Bytes: -min(surplus+p.SamplingError, p.Metrics[ImageBytes])}
 	}
 
 	l.RecordBytes = (p.Metrics[WALBytes] - p.Metrics[ImageBytes]) / l.WriteShare
