@@ -11,7 +11,7 @@ import (
 const opsPerAimedCrash = 16
 
 // hardToHit are the kinds of fault that often miss even when they are aimed, and so get a second chance.
-var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup, KindMisdirectRead}
+var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup}
 
 // AddAimedFaults adds brief faults to a plan of Correlated, each at a moment at which it is sure to take
 // effect. It also ends the faults once the clients are done, because an idle cluster costs much and shows little.
@@ -56,6 +56,10 @@ func (g *generator) aim(k Kind) {
 	case KindEIORead:
 		g.aimAtDisks(sim.MarkIORead, DiskFaults{EIORead: Million})
 	case KindMisdirectRead:
+		// A design tolerates damage on few disks at a time, and the episodes have usually spent that on other kinds.
+		if slices.ContainsFunc(g.budget.Claims, func(c Claim) bool { return c.AtOnce > 0 && slices.Contains(c.Kinds, k) }) {
+			g.plan.Steps = slices.DeleteFunc(g.plan.Steps, func(s Step) bool { return Damages(s.Action) })
+		}
 		g.aimAtDisks(sim.MarkIORead, DiskFaults{MisdirectRead: Million})
 	case KindEIOWrite:
 		g.aimAtDisks(sim.MarkIOWrite, DiskFaults{EIOWrite: Million})
