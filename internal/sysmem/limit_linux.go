@@ -4,7 +4,11 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
+
+var limits = []memlimit.Provider{memlimit.FromSystem, memlimit.FromCgroup, addressSpaceLeft}
 
 // addressSpaceLeft returns what "ulimit -v" leaves after the address space that
 // the Go runtime has already reserved.

@@ -1,7 +1,7 @@
-//go:build !linux
+//go:build !linux && !js
 
 package sysmem
 
-import "errors"
+import "github.com/KimMachineGun/automemlimit/memlimit"
 
-func addressSpaceLeft() (uint64, error) { return 0, errors.ErrUnsupported }
+var limits = []memlimit.Provider{memlimit.FromSystem}

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math"
 	"sync"
-
-	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 // Available returns the smallest of physical memory, the container's limit and
@@ -17,7 +15,7 @@ func Available() int64 { return available() }
 
 var available = sync.OnceValue(func() int64 {
 	limit := uint64(math.MaxInt)
-	for _, source := range []memlimit.Provider{memlimit.FromSystem, memlimit.FromCgroup, addressSpaceLeft} {
+	for _, source := range limits {
 		if n, err := source(); err == nil {
 			limit = min(limit, n)
 		}

@@ -13,7 +13,7 @@ import (
 // Such a scenario is a design without nodes, to whose runs package userrun adds the servers.
 // Witnesses, estimates and deployments then work as for any design.
 type customServers struct {
-	spec     userrun.Spec
+	install  func(*dbrun.Run) error // not a method, so that only a program that calls Custom links it
 	patience time.Duration
 }
 
@@ -25,16 +25,17 @@ func (c *Catalog) Custom(spec userrun.Spec) (Scenario, error) {
 	}
 
 	noNodes := func(*scenario.Env) (scenario.Topology, error) { return scenario.Topology{}, nil }
+	install := func(x *dbrun.Run) (err error) {
+		spec := spec // runs execute concurrently
+		x.Driver, err = spec.Install(x.Run)
+		return err
+	}
 	return Scenario{
 		Name: sc.Name, Budget: sc.Budget, Space: sc.Space, must: sc.RequiredMarks, aimed: sc.Aimed, catalog: c,
 		design:   scenario.Design{Settings: spec.OwnSettings(), Build: noNodes},
 		workload: scenario.Workload{Settings: scenario.Common("keys", "writes"), New: noDriver},
-		custom:   &customServers{spec, sc.Patience},
+		custom:   &customServers{install, sc.Patience},
 	}, nil
 }
 
-func (c *customServers) install(x *dbrun.Run) (err error) {
-	spec := c.spec // runs execute concurrently
-	x.Driver, err = spec.Install(x.Run)
-	return err
-}
+func noDriver(*scenario.Env) (scenario.Driver, error) { return nil, nil }

@@ -1,3 +1,5 @@
+//go:build !js
+
 package runner
 
 import (
@@ -38,5 +40,3 @@ func (c *Catalog) BuildServers(d scenario.Design, config []faults.KV) (*scenario
 	}
 	return deploy.Servers(s.spec(), config, c.Memory())
 }
-
-func noDriver(*scenario.Env) (scenario.Driver, error) { return nil, nil }

@@ -3,6 +3,7 @@ package runner
 import (
 	"errors"
 	"fmt"
+	"runtime"
 
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/dbrun/bench"
@@ -67,6 +68,11 @@ func (s Scenario) start(p faults.Plan, opt run.Options) (*dbrun.Run, error) {
 	x, err := dbrun.New(s.withTableOf(p).spec(), p, dbrun.Options{Options: opt, Oracle: instruments.Witness, Load: instruments.Load}, scenario.Checked)
 	if err != nil {
 		return nil, err
+	}
+
+	// The playground refuses benchmarks and long runs as it builds them. The constant keeps their code out of its download.
+	if runtime.GOOS == "js" {
+		return x, s.buildChecked(x)
 	}
 
 	switch x.Env.Mode {

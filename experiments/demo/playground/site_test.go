@@ -33,4 +33,5 @@ func TestCoreBuildOmitsSQL(t *testing.T) {
 	packages, err := runGo(t.Context(), ".", "list", "-deps", "./internal/wasm")
 	require.NoError(t, err)
 	require.NotContains(t, packages, "tornpage/engine/sql", "register what needs SQL in experiments/registry_sql.go")
+	require.NotContains(t, packages, "tornpage/experiments/dbrun/deploy", "a browser starts no processes, and the package links the network stack")
 }

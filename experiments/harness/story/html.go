@@ -41,19 +41,17 @@ type content struct {
 	Data   template.JS
 }
 
-// functions of page.html.
-var functions = template.FuncMap{
-	"shape": shape, "portrait": portrait, "thousands": format.Count[uint64], "plural": format.Plural[int],
-	"time":  format.Duration,
-	"title": func(role string) string { return versionTitles[role] },
-	"chart": chanceChart, "timeline": drawTimeline,
-	"list": format.List,
-	"inc":  func(i int) int { return i + 1 },
-}
-
 // HTML writes the page. Where it would be larger than MaxBytes, the raw log and
 // porcupine's picture are cut.
 func (s *Story) HTML(w io.Writer) error {
+	functions := template.FuncMap{
+		"shape": shape, "portrait": portrait, "thousands": format.Count[uint64], "plural": format.Plural[int],
+		"time":  format.Duration,
+		"title": func(role string) string { return versionTitles[role] },
+		"chart": chanceChart, "timeline": drawTimeline,
+		"list": format.List,
+		"inc":  func(i int) int { return i + 1 },
+	}
 	t := template.Must(htmlreport.Template(pageHTML, functions).Parse(overviewHTML))
 	own := *s
 	for {

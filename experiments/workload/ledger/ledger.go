@@ -5,6 +5,7 @@ package ledger
 
 import (
 	"iter"
+	"runtime"
 
 	"tornpage/checkers"
 	"tornpage/engine/db"
@@ -59,7 +60,7 @@ func Workload(name, about string, newSchema func(*scenario.Env) (Schema, error))
 			if err != nil {
 				return nil, err
 			}
-			if env.Mode == scenario.Long {
+			if env.Mode == scenario.Long && runtime.GOOS != "js" { // the playground need not download it
 				return newLongDriver(env, schema), nil
 			}
 			d := &driver{Schema: schema, Integrity: session.Integrity{Env: env}}

@@ -2,7 +2,9 @@ package oltp
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 
 	"tornpage/checkers"
@@ -63,6 +65,9 @@ func Define(w scenario.Workload, newSuite func(*scenario.Env) (*Suite, error)) s
 		return newDriver(env, s)
 	}
 	w.Benchmark = func(env *scenario.Env) (*scenario.Benchmark, error) {
+		if runtime.GOOS == "js" { // the playground need not download the rest
+			return nil, errors.ErrUnsupported
+		}
 		s, err := build(env)
 		if err != nil {
 			return nil, err
