@@ -84,8 +84,8 @@ var incidents = []incident{{
 }, {
 	name: "stale-cache", exitCode: 1,
 	symptoms: []string{`Stale read of key \d+ through proxy1: [^.]+`, cause},
-	variant:  "cache.mode=safe",
-	results:  []string{`linearizable: held`},
+	variant:  "cache.mode=safe and cache.proxies=1",
+	results:  []string{`Reads stalled` + becauseOf, `linearizable: held`},
 }}
 
 // TestIncidents replays each incident and its variant, and compares the page with their outputs.
