@@ -124,7 +124,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 	b := newTab(t)
 	site, err := Build(t.Context(), "../../..", func() {})
 	require.NoError(t, err)
-	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 7_700_000, "bytes of the first download")
+	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 7_500_000, "bytes of the first download")
 
 	dir := t.TempDir()
 	require.NoError(t, site.Write(dir))
@@ -149,6 +149,13 @@ func TestPlaygroundInChromium(t *testing.T) {
 	require.NoError(t, err)
 	go func() { assert.NoError(t, site.Serve(t.Context(), listener)) }()
 	b.do(chromedp.Navigate("http://" + listener.Addr().String()))
+	t.Run("retry", func(t *testing.T) { checkRetry(tab{t, b.ctx}) }) // before anything has downloaded the simulator
+	t.Run("back and progress", func(t *testing.T) { checkBackAndProgress(tab{t, b.ctx}) })
+	t.Run("terms", func(t *testing.T) { checkTerms(tab{t, b.ctx}) })
+	t.Run("gap", func(t *testing.T) { checkGap(tab{t, b.ctx}) })
+	t.Run("edits", func(t *testing.T) { checkEdits(tab{t, b.ctx}) })
+	t.Run("refused plans", func(t *testing.T) { checkRefusedPlans(tab{t, b.ctx}) })
+	t.Run("headline", func(t *testing.T) { checkHeadline(tab{t, b.ctx}) })
 	t.Run("cancel", func(t *testing.T) { checkCancel(tab{t, b.ctx}) })
 	t.Run("untrusted text", func(t *testing.T) { checkUntrustedText(tab{t, b.ctx}) })
 	t.Run("trade-off", func(t *testing.T) { checkTradeoff(tab{t, b.ctx}) })
@@ -282,7 +289,9 @@ func checkIncidents(b tab) {
 			require.Equal(b.t, "After: No acknowledged commit was lost.", b.text("statement-details"), "unacknowledged commits may still be lost")
 		}
 		require.NotEqual(b.t, b.text("statement")[len("Before: "):], b.text("statement-details")[len("After: "):])
+		require.Empty(b.t, b.text("notes"), "the faults take effect")
 		b.audit("auditOneScreen")
+		checkBeforeAndAfter(b)
 	}
 
 	// A link of an earlier release has the same plan, with only its title and source as comments.
@@ -343,7 +352,7 @@ func (b tab) requireStatements(lines []recording.Line) {
 }
 
 func checkCancel(b tab) {
-	b.startPlan("tornpage plan 1\nscenario quorum/tpcc ops=100000\nseed 1\n")
+	b.startPlan("tornpage plan 1\nscenario quorum/tpcc ops=20000\nseed 1\n")
 	b.await(`document.getElementById("status").textContent.startsWith("Simulating")`)
 	b.click("#cancel")
 	require.Equal(b.t, "Cancelled", b.text("status"))

@@ -132,6 +132,57 @@ func TestNoPictureBreaksTheWriteAheadRule(t *testing.T) {
 	require.Positive(t, beforeCommit)
 }
 
+// gapPlan makes s6 miss the WAL from 240 to 280 ms, and keeps its peers from filling that gap until 440 ms. Every write changes the same row.
+func gapPlan(config string) string {
+	steps := "at 240ms for 40ms cut db -> s6"
+	for peer := 1; peer <= 5; peer++ {
+		steps += fmt.Sprintf("\nat 240ms for 200ms cut s%d <-> s6", peer)
+	}
+	return fmt.Sprintf(coursePlan, "quorum/register group=1 clients=2 think=20ms keys=1 writes=100", config, steps)
+}
+
+// sceneOf returns a scene of a write.
+func sceneOf(t testing.TB, life *simulate.Life, kind string) inspect.Scene {
+	require.Contains(t, kindsOf(life), kind)
+	return life.Scenes[slices.Index(kindsOf(life), kind)]
+}
+
+// nodesWithGaps returns the nodes whose WAL is drawn with a gap, in any scene of the first write from a time on.
+func nodesWithGaps(t *testing.T, plan string, at time.Duration) (nodes []string) {
+	for _, scene := range follow(t, plan, at, "").Life.Scenes {
+		if scene.View.Write == nil {
+			continue
+		}
+		for _, place := range scene.View.Write.Disk {
+			if slices.Contains(place.Boxes, inspect.Box{"missing", "gap"}) && !slices.Contains(nodes, place.Server) {
+				nodes = append(nodes, place.Server)
+			}
+		}
+	}
+	return nodes
+}
+
+func TestGapIsDrawnUntilItIsFilled(t *testing.T) {
+	for mark, config := range map[string]string{"quorum.gossip-filled": "quorum.past=256KiB", "quorum.filled": "value.bytes=1900 value.fixed=on"} {
+		plan := gapPlan(config)
+		filled := follow(t, plan, 0, "").Recording.Marks("s6", mark).Next(440 * time.Millisecond)
+		require.Less(t, filled, time.Second, mark)
+		require.Equal(t, []string{"s6"}, nodesWithGaps(t, plan, 320*time.Millisecond), mark)
+		require.Empty(t, nodesWithGaps(t, plan, filled+100*time.Millisecond), mark)
+	}
+
+	for _, design := range followedDesigns {
+		require.Empty(t, nodesWithGaps(t, firstStopOn(design), courseTime), design)
+	}
+}
+
+func TestPictureKeepsTheValueOfItsWrite(t *testing.T) {
+	life := follow(t, gapPlan("quorum.past=256KiB"), courseTime, "").Life
+	_, written, _ := strings.Cut(life.Title, " writes ")
+	require.Equal(t, written+", not committed", placeOf(sceneOf(t, life, "change").View.Write, "buffer pool").Note)
+	require.Equal(t, written+" (overwritten)", placeOf(sceneOf(t, life, "late").View.Write, "buffer pool").Note)
+}
+
 func TestLostWriteDoesNotReappear(t *testing.T) {
 	waiting := stepOf(t, readCourse(t)[2], "waiting")
 	life := follow(t, waiting.Plan, waiting.Follow, waiting.Kind).Life

@@ -1,10 +1,12 @@
 package recording
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments"
@@ -16,15 +18,19 @@ import (
 	"tornpage/experiments/harness/story"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
 
-// Limits that keep a recording within a browser tab's memory.
+// Limits that keep a recording within a browser tab's memory, and its user's patience.
 const (
 	maxEvents   = 5_000_000
 	maxMessages = 100_000
 	maxClients  = 64
+	maxOps      = 50_000
+	maxKeys     = 100_000
+	maxSeconds  = 120 // of simulated time
 )
 
 // recorder fills a Recording during a run.
@@ -51,7 +57,8 @@ func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) 
 		Notes: sc.Warnings(p), marks: map[markID]Series{}}
 	r := &recorder{Recording: out, wal: newWALTracker(out), inFlight: map[uint64]int{}, position: map[int64]int64{}}
 	result, err := sc.Trace(p, run.Options{Pages: pages, MaxEvents: maxEvents, Transcript: &narrative.Transcript{Emit: r.observeEvent}, System: bench.Instruments{Witness: &oracle.Witness{
-		Built: r.attach, Logged: r.wal.append, Position: r.wal.observePosition, Applied: r.wal.observeReplica, Disks: r.wal,
+		Built:  func(env *scenario.Env, t *scenario.Topology) error { return r.attach(p, env, t) },
+		Logged: r.wal.append, Position: r.wal.observePosition, Applied: r.wal.observeReplica, Disks: r.wal,
 		Faults: func(w faults.World) faults.World {
 			r.addNodes(w.(faults.OnSim).World)
 			return diskLossObserver{w, r.wal}
@@ -63,16 +70,19 @@ func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) 
 	if r.Nodes == nil {
 		return nil, fmt.Errorf("the run did not start: %s", result.Worst().What)
 	}
+	if result.Why == sim.TooMany {
+		return nil, fmt.Errorf("at most %s events can be shown, and the run has more; lower ops, or run it with tornpage replay", format.Count(maxEvents))
+	}
 	r.finish(result)
 	return out, nil
 }
 
-func (r *recorder) attach(env *scenario.Env, t *scenario.Topology) error {
+func (r *recorder) attach(p faults.Plan, env *scenario.Env, t *scenario.Topology) error {
 	if env.Mode != scenario.Checked {
 		return errors.New("a plan with measure=on or soak=on keeps no history to show; run it with tornpage replay")
 	}
-	if n := env.Settings.Clients; n > maxClients {
-		return fmt.Errorf("at most %d clients can be shown, and the plan has %d; run it with tornpage replay", maxClients, n)
+	if err := checkLimits(env.Settings, p); err != nil {
+		return err
 	}
 	r.env, r.topology, r.wal.env, r.wal.rule = env, t, env, t.WAL
 	r.Encrypted = env.Hardware.Encrypted
@@ -91,6 +101,21 @@ func (r *recorder) attach(env *scenario.Env, t *scenario.Topology) error {
 		}
 	}
 	return nil
+}
+
+// checkLimits refuses a run that is too large before it starts. The limit on events would take long to reach.
+func checkLimits(s *scenario.Settings, p faults.Plan) error {
+	thinking := time.Duration(s.Ops/s.Clients) * s.Think / 4 // half of the operations have a pause, of half the think time
+	length := max(run.LengthOf(p), s.Horizon, thinking)
+
+	check := func(asked, most int, unit string) error {
+		if asked <= most {
+			return nil
+		}
+		return fmt.Errorf("at most %s %s can be shown, and the plan has %s; run it with tornpage replay", format.Count(most), unit, format.Count(asked))
+	}
+	return cmp.Or(check(s.Clients, maxClients, "clients"), check(s.Ops, maxOps, "operations"),
+		check(int(s.Keys), maxKeys, "keys"), check(int(length.Seconds()), maxSeconds, "simulated seconds"))
 }
 
 func (r *recorder) addNodes(w *sim.World) {
@@ -181,12 +206,16 @@ func (r *recorder) finish(m *run.Traced) {
 	}
 	r.Porcupine, r.Statements, r.Chart = porcupineTimeline(m), m.Statements(), m.Findings().Chart()
 	r.HasLostCommits = slices.ContainsFunc(r.Statements, func(s narrative.Statement) bool { return s.Kind == narrative.LostCommits })
-	var unfired []string
-	for _, i := range m.Unfired {
-		unfired = append(unfired, m.Plan.Steps[i].Action.String())
+	r.KeptAllCommits = m.Findings().KeptAllCommits()
+	var missed []string
+	for i, step := range m.Plan.Steps {
+		hitNothing := len(step.Action.Kinds()) > 0 && i < len(m.Effects) && m.Effects[i].Hits == 0
+		if hitNothing || slices.Contains(m.Unfired, i) {
+			missed = append(missed, step.Action.String())
+		}
 	}
-	if unfired != nil {
-		r.Notes = append(r.Notes, "Steps that were never triggered: "+strings.Join(unfired, "; "))
+	if missed != nil {
+		r.Notes = append(r.Notes, "Steps that had no effect: "+strings.Join(missed, "; "))
 	}
 	if n := len(r.Messages); n == maxMessages {
 		r.Notes = append(r.Notes, fmt.Sprintf("Only the first %d messages, up to %v, are shown.", n, r.Messages[n-1].Sent))

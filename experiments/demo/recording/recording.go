@@ -55,6 +55,8 @@ type Recording struct {
 
 	// HasLostCommits is set if a recovery lost acknowledged commits. Some settings allow that, so no check need fail.
 	HasLostCommits bool `json:"hasLostCommits"`
+	// KeptAllCommits is set if the checks have shown that no acknowledged commit was lost.
+	KeptAllCommits bool `json:"keptAllCommits"`
 
 	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
 	// Porcupine is the HTML of porcupine's timeline for one group of keys, if the workload has keys.

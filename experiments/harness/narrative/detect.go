@@ -157,6 +157,9 @@ func (r *Record) RemovableSteps() (numbers []int) {
 	return numbers
 }
 
+// KeptAllCommits reports whether a check looked for every acknowledged commit, and found that none was lost.
+func (f *Findings) KeptAllCommits() bool { return f.Durable && f.lostNothing }
+
 // lostNothing reports whether the run has passed, and every acknowledged commit is then known to have survived.
 func (d *detector) lostNothing() bool {
 	return d.Passed && d.LossesAreKnown && d.Rollbacks.Commits() == 0 && d.unreportedLosses() == nil

@@ -93,7 +93,7 @@ func (w *writer) stallsOf(f *flow, kind Kind, symptom string) (all []Statement) 
 
 func (w *writer) writeCommitStalls() {
 	for i, s := range w.stallsOf(&w.commitFlow, Stall, "no "+w.noun+" was acknowledged") {
-		if i == 0 && w.Durable && w.lostNothing {
+		if i == 0 && w.KeptAllCommits() {
 			s.Text += nextLine + "no acknowledged commit was lost"
 		}
 		w.highlight(s, s.Text)

@@ -8,6 +8,7 @@ const NOTE_WORDS = 30; // above the panels; the checks list the notes in full
 const page = JSON.parse($("data").textContent);
 const simulator = page.worker ? new Simulator(page.worker, page.scenarios, setStatus) : null;
 const player = new Player(simulator && selectTarget);
+const edits = simulator ? openStorage("sessionStorage") : {}; // its draft is the text of a plan that was edited, but not run
 const inspector = (player.inspector = simulator && new Inspector(player, inspect));
 const lessonRuns = new Map(page.recordings?.map((run) => [run.plan, normalize(run)])); // by plan text
 const tradeoff = page.tradeoff && new TradeoffPage(page.tradeoff, predict);
@@ -15,6 +16,8 @@ const tradeoff = page.tradeoff && new TradeoffPage(page.tradeoff, predict);
 let stage = null;
 let pending = null; // the AbortController of the simulation in progress
 let addressedPlan = null; // the text of the plan in the address, once its run is shown
+let shownChoice = ""; // the picker's entry for the screen
+let shownPlan = "";
 let addressTimer;
 let reruns = null; // the AbortController of the search for causes
 
@@ -27,22 +30,25 @@ function setPending(controller) {
   pending = controller;
   $("cancel").hidden = $("progress").hidden = !pending;
   document.querySelector("main").ariaBusy = Boolean(pending);
+  if (!pending) $("picker").value = shownChoice; // an entry that did not open can be chosen again
 }
 
-function showError(message) {
+/** @type {(message: string, isAboutEditor?: boolean) => void} */
+function showError(message, isAboutEditor) {
   setStatus("");
+  $(isAboutEditor ? "plan" : "course").before($("error"));
   $("error").textContent = truncate(message, 2000);
   $("error").hidden = false;
-  $("error").scrollIntoView({ block: "nearest" });
+  (isAboutEditor ? $("plan").parentElement : $("error")).scrollIntoView({ block: "nearest" });
 }
 
 /**
  * Sends a request to the worker, and cancels the one before.
  * @param {string|Blob} input a plan or bundle
- * @param {object} request a simulate.Request
+ * @param {object} request a simulate.Request; with isFromEditor, an error is shown beside the plan's text
  * @returns {Promise<?object>} a simulate.Response, or null if the request failed or was cancelled
  */
-async function ask(input, request) {
+async function ask(input, { isFromEditor, ...request }) {
   const controller = new AbortController();
   setPending(controller);
   player.pause();
@@ -51,7 +57,7 @@ async function ask(input, request) {
     const bytes = new Uint8Array(await new Blob([input]).arrayBuffer());
     return await simulator.run({ name: "plan", ...request }, bytes, controller.signal);
   } catch (error) {
-    if (!controller.signal.aborted) showError(error.message);
+    if (!controller.signal.aborted) showError(error.message, isFromEditor);
     return null;
   } finally {
     if (pending === controller) setPending(null);
@@ -137,8 +143,8 @@ function showScreen(mode, { title, about = "", choice, notes = [], source, fix }
   if (source) $("source").href = source;
   else $("source").removeAttribute("href");
   $("fix").textContent = fix?.label ?? "";
-  $("fix").onclick = () => (location.hash = addressOf({ plan: fix.plan }));
-  $("picker").value = choice;
+  $("fix").onclick = () => visit(addressOf({ plan: fix.plan }));
+  $("picker").value = shownChoice = choice;
   $("incident").value = ""; // the heading names the incident
   $("notes").replaceChildren(...notes.map((note) => html("li", {}, note)));
   $("error").hidden = true;
@@ -150,6 +156,21 @@ function showScreen(mode, { title, about = "", choice, notes = [], source, fix }
   $("runs").hidden = !stage || stage.lesson.runs.length < 2;
 }
 
+/** @param {string} plan goes into the editor, unless that has edits. Those stay until they are run or discarded. */
+function showPlan(plan) {
+  shownPlan = plan;
+  if (edits.draft === plan) delete edits.draft;
+  const text = edits.draft ?? plan;
+  if ($("plan").value !== text) $("plan").value = text; // during typing, that would clear the undo history
+  $("draft").hidden = text === plan;
+}
+
+/** @param {string} text */
+function editPlan(text) {
+  edits.draft = text;
+  showPlan(shownPlan);
+}
+
 /**
  * Fills the panels behind Explore.
  * @param {object} run
@@ -157,7 +178,7 @@ function showScreen(mode, { title, about = "", choice, notes = [], source, fix }
  * @param {string} replay a shell command
  */
 function showRun(run, time, replay) {
-  $("plan").value = run.plan;
+  showPlan(run.plan);
   $("hash").textContent = run.hash;
   $("replay").textContent = replay;
   player.load(run, time);
@@ -171,12 +192,14 @@ const menu = simulator && new Menu(page.scenarios, page.incidents ?? [], page.le
 
 // openPlan simulates and shows a plan or bundle. An edit adds a history entry, so that Back undoes it.
 async function openPlan(input, { time, selection, request, edit = true } = {}) {
-  scrollTo({ top: 0, behavior: "instant" });
+  const isFromEditor = input === $("plan").value && !request?.addSteps && !request?.set;
   const incident = request?.addSteps || request?.set || request?.nextSeed ? undefined : menu.incidentHeading(String(input));
   const unfixed = incident?.before && (await simulate(incident.before, { tell: true }));
-  const run = unfixed === null ? null : await simulate(input, { ...request, tell: true });
+  const run = unfixed === null ? null : await simulate(input, { ...request, tell: true, isFromEditor });
   if (!run && !edit && !pending) $("viewer").hidden = true; // the run before must not pass for that of the address
   if (!run) return;
+  if (input === edits.draft) delete edits.draft;
+  scrollTo({ top: 0, behavior: "instant" });
   showScreen("plan", {
     title: run.scenario, about: `${capitalize(run.about).replace("; ", ". Workload: ")}.`, choice: menu.addressOf(designOf(run.scenario)),
     notes: run.notes.length ? [firstWords(run.notes.join(" "), NOTE_WORDS)] : [], ...incident,
@@ -221,13 +244,14 @@ async function openFrame(next, index) {
     $("explore").open = false;
     $("runs").replaceChildren(...lesson.runs.map(({ label }, i) => Object.assign(html("button", {}, label), { onclick: () => exploreRun(i) })));
   }
+  const isNewStep = stage === next && index !== stage.index; // the browser's Back button then returns to the step before
   stage = next;
   showScreen("demo", {
     title: lesson.title, choice: lesson.choice ?? addressOf({ demo: lesson.name }),
     notes: run.hash === hash ? run.notes : ["This run differs from the one that the text describes. Rebuild tornpage from the checkout and run tornpage play again."],
   });
   stage.show(index, run);
-  history.replaceState(null, "", addressOf(stage.address));
+  history[isNewStep ? "pushState" : "replaceState"](null, "", addressOf(stage.address));
   exploreRun();
 }
 
@@ -263,7 +287,7 @@ function openAddress() {
   }
   if (simulator && state.has("plan")) {
     showScreen("plan", { title: "Plan", choice: "" });
-    $("plan").value = state.get("plan"); // editable even if it does not run
+    showPlan(state.get("plan")); // editable even if it does not run
     const selection = { server: state.get("server"), page: state.get("page"), step: integer("step") };
     return openPlan(state.get("plan"), { time: integer("at"), selection, edit: false });
   }
@@ -330,6 +354,8 @@ function enableEditing() {
   $("cancel").onclick = cancel;
   $("run").onclick = () => openPlan($("plan").value, { time: player.time, selection: inspector.selection });
   $("random").onclick = () => openPlan($("plan").value, { request: { nextSeed: true } });
+  $("plan").oninput = () => editPlan($("plan").value);
+  $("discard").onclick = () => editPlan(shownPlan);
   $("plan").onkeydown = (event) => {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) $("run").click();
   };
@@ -338,6 +364,7 @@ function enableEditing() {
     if ($("file").files.length) openFile($("file").files[0]);
     $("file").value = "";
   };
+  document.addEventListener("click", ({ target }) => target.closest('a[href^="#"]')?.hash === location.hash && openAddress()); // as in visit
   document.ondragover = (event) => event.preventDefault();
   document.ondrop = (event) => {
     if (!event.dataTransfer.files.length) return;

@@ -80,6 +80,8 @@ function legend(left, y, states, right) {
 
 /** @type {(state: object) => string} */
 const addressOf = (state) => `#${new URLSearchParams(state)}`;
+/** @param {string} address is opened even if it is the present one, as it is after its run was cancelled or has failed */
+const visit = (address) => (address === location.hash ? openAddress() : (location.hash = address));
 const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
 const formatNumber = (value) => String(value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
 const formatTime = (ns) => `${formatNumber(ns / MILLISECOND)} ms`;
@@ -110,6 +112,15 @@ function normalize(run) {
   fill(run);
   [...run.nodes, ...run.faults, ...run.verdicts].forEach(fill);
   return run;
+}
+
+/** @type {(kind: "localStorage"|"sessionStorage") => Object<string, string>} */
+function openStorage(kind) {
+  try {
+    return window[kind] ?? {};
+  } catch {
+    return {}; // the browser's settings forbid storage
+  }
 }
 
 function download(name, type, content) {

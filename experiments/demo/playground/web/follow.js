@@ -8,6 +8,7 @@
  */
 
 const FATES = { survived: "The write survived. ", doubtful: "The commit survived, but a check fails. ", lost: "The write is gone. ", damaged: "The database is damaged. " };
+const progress = openStorage("localStorage"); // the stops whose takeaway the student has reached
 
 /**
  * Shows what the course and a followed write add to a lesson's frame.
@@ -18,9 +19,20 @@ const FATES = { survived: "The write survived. ", doubtful: "The commit survived
  */
 function showWriteControls(kind, stop, label, address) {
   if (kind in FATES) Object.assign($("step-kind"), { textContent: FATES[kind], className: kind });
-  Object.assign($("cut-power"), { hidden: false, textContent: label, ariaDisabled: !address, onclick: () => address && (location.hash = addressOf(address)) });
+  Object.assign($("cut-power"), { hidden: false, textContent: label, ariaDisabled: !address, onclick: () => address && visit(addressOf(address)) });
   $("course").hidden = !stop;
   [...$("course").children].forEach((link, i) => (link.ariaCurrent = i + 1 === stop ? "step" : null));
+  page.course.forEach(({ title }, i) => ($("course").children[i].title = progress[`tornpage.done.${title}`] ? "Done" : ""));
+  if (stop && kind) defineLaterTerms(stop);
+}
+
+/** @param {number} stop its step may use terms that only a later stop introduces, which are then defined below the step */
+function defineLaterTerms(stop) {
+  const known = page.course.slice(0, stop).flatMap(({ terms }) => terms.map(({ name }) => name));
+  const later = new Map(page.course.flatMap(({ terms }) => terms.map(({ name, definition }) => [name, definition])));
+  const sentences = `${$("step-text").textContent} ${$("step-note").textContent}`;
+  const used = [...later].filter(([name]) => !known.includes(name) && new RegExp(`\\b${name}s?\\b`, "i").test(sentences));
+  $("step-terms").textContent = used.map(([name, definition]) => `${capitalize(name)}: ${definition}.`).join(" ");
 }
 
 /** CourseStage shows a stop of the course. Its steps were simulated when the site was built. */
@@ -43,6 +55,7 @@ class CourseStage extends Stage {
     super.show(index, run);
     const { step: { kind, plan, follow, cut: earlierCut }, asks, first, last } = this.frames[index];
     const isScene = !asks && !first && !last;
+    if (last) progress[`tornpage.done.${page.course[this.stop - 1].title}`] = "yes";
     const cut = { plan, follow, cut: kind, stop: this.stop, back: index + 1, answers: this.answers };
     showWriteControls(isScene ? kind : "", this.stop, "Cut the power here", isScene && !earlierCut ? cut : null);
     if (last) Object.assign($("next-step"), { ariaDisabled: false, textContent: `Next: ${this.onward.ariaLabel ?? this.onward.textContent}` });
@@ -121,7 +134,7 @@ function showSwitches({ switches }, rerun) {
 }
 
 function enableFollowing() {
-  const follow = (time) => (location.hash = addressOf({ plan: player.run.plan, follow: time }));
+  const follow = (time) => visit(addressOf({ plan: player.run.plan, follow: time }));
   $("follow").onclick = () => follow(player.time);
   $("wal").onclick = ({ target }) => target.dataset.commit && follow(target.dataset.commit);
   $("course").append(

@@ -90,6 +90,7 @@ class Stage {
     $("step-kind").className = "";
     $("step-text").textContent = sentence.replaceAll(/(?<=\d) (?=ms|KiB)/g, "\u00a0");
     $("step-note").textContent = (!asks && !first && !last && step.note) || "";
+    $("step-terms").textContent = "";
     $("next-step").textContent = "Next";
     $("stage-title").textContent = step.view.title;
     $("previous-step").ariaDisabled = index === 0;

@@ -58,7 +58,7 @@ class Menu {
     $("picker").append(group("Compare", [new Option(tradeoff.title, tradeoff.choice)]));
     const byTitle = incidents.toSorted((a, b) => a.title.localeCompare(b.title));
     $("incident").append(...byTitle.map(({ title, plan }) => new Option(title, addressOf({ plan: withoutComments(plan) }))));
-    for (const id of ["picker", "workload", "incident"]) $(id).onchange = () => (location.hash = $(id).value);
+    for (const id of ["picker", "workload", "incident"]) $(id).onchange = () => visit($(id).value);
   }
 
   /**

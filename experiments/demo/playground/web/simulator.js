@@ -13,7 +13,8 @@ function loadLocal(name) {
 }
 
 async function downloadBuild(name) {
-  const response = await (location.protocol === "file:" ? loadLocal(name) : fetch(`${name}.wasm.gz`));
+  const offline = () => Promise.reject(new Error("Could not download the simulator. Check the connection, and try again."));
+  const response = await (location.protocol === "file:" ? loadLocal(name) : fetch(`${name}.wasm.gz`).catch(offline));
   if (!response.ok) throw new Error(`Could not download ${name}.wasm.gz: HTTP status ${response.status}.`);
   const bytes = await response.arrayBuffer();
   const GZIP_MAGIC = 0x1f8b;

@@ -16,6 +16,9 @@ const summarize = ({ text }) => text.replace(/^\S+ seed \d+: \S+ \S+: |^What the
 /** @type {(line: Line) => boolean} */
 const isBadNews = ({ kind }) => ["headline", "event", "lost-commits"].includes(kind);
 
+/** @type {(run: object) => boolean} whether a server stopped before the final power cut */
+const hasCrash = ({ nodes, workloadEnd }) => nodes.some(({ client, up }) => !client && up.some(({ at, value }) => !value && at < workloadEnd));
+
 /** Story shows one statement at a time. The timeline has a marker for each. */
 class Story {
   /** @type {Line[]} in time order */
@@ -32,6 +35,12 @@ class Story {
     this.player = player;
     $("previous-statement").onclick = () => this.open(this.lines[this.lines.indexOf(this.opened) - 1]);
     $("next-statement").onclick = () => this.open(this.lines[this.lines.indexOf(this.opened) + 1]);
+    $("to-headline").onclick = () => {
+      this.opened = undefined;
+      this.show();
+      this.player.showSpan(...this.player.span);
+      $("next-statement").focus();
+    };
   }
 
   /** @type {(told: Line[], opened?: Line) => void} opened stays open when the same run is told again, with its causes */
@@ -65,8 +74,10 @@ class Story {
     const line = this.opened ?? this.headline;
     const whole = line?.text.replace(/:\n\s*/, ": ") ?? `The database acknowledged ${this.player.run.commits.length} commits.`;
     const [sentence, ...details] = (this.opened ? whole : firstWords(whole.split("\n", 2).join("\n"), HEADLINE_WORDS)).split("\n");
-    $("statement").textContent = sentence;
-    $("statement-details").textContent = details.map((detail) => detail.trim()).join(" · ");
+    const saysNoLoss = !this.opened && this.player.run.keptAllCommits && hasCrash(this.player.run);
+    const isRepeated = (detail) => saysNoLoss && detail === "no acknowledged commit was lost";
+    $("statement").textContent = saysNoLoss ? `${sentence.replace(/\.$/, "")}. ${ABSENCES["lost-commits"]}` : sentence;
+    $("statement-details").textContent = details.map((detail) => detail.trim()).filter((detail) => !isRepeated(detail)).join(" · ");
     $("story").classList.toggle("failure", Boolean(line && isBadNews(line)));
 
     const { decisive, before } = this.incident;
@@ -74,6 +85,9 @@ class Story {
       $("statement").textContent = `Before: ${summarize(before)}`;
       $("statement-details").textContent = `After: ${line?.kind === decisive ? summarize(line) : ABSENCES[decisive] ?? "This did not happen."}`;
     }
+
+    $("to-headline").hidden = !this.opened;
+    $("to-headline").textContent = before ? "Before and after" : "Headline";
 
     const [number, count] = [this.lines.indexOf(this.opened) + 1, this.lines.length];
     $("statement-number").textContent = number ? `${number} of ${count}` : `${count} statement${count === 1 ? "" : "s"}`;

@@ -63,7 +63,7 @@ class WALView {
     const written = countUntil(records, time);
     const first = Math.max(0, written - WAL.records);
     const top = 54;
-    const sentences = [];
+    const sentences = this.only ? [] : ["LSN: log sequence number, a position in the WAL."];
     this.y = top;
     if (!this.only) this.drawRecords(first, written, time);
     for (const node of this.nodes) {

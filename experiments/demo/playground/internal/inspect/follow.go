@@ -17,8 +17,11 @@ import (
 	"tornpage/internal/format"
 )
 
-// gossipMark is where a storage node of the design quorum has fetched WAL from a peer.
-const gossipMark = "quorum.gossip-filled"
+// A storage node of the design quorum reaches these marks when it has caught up from a peer.
+const (
+	gossipMark   = "quorum.gossip-filled" // by fetching WAL
+	pageCopyMark = "quorum.filled"        // by copying pages
+)
 
 // Scene is one step in the life of a write. It has the JSON of demo.Step, so that the lesson player shows it.
 type Scene struct {
@@ -62,6 +65,7 @@ type Write struct {
 	page   page.ID
 	record *pagehistory.Record // that changed the row
 	row    string              // its name
+	value  string              // that it got: "= 35"
 	others int                 // how many further rows the transaction changed
 }
 
@@ -125,7 +129,8 @@ func (in *inspector) newWrite(r *recording.Recording, index int) *Write {
 				changed[fmt.Sprint(c.ID.Rel, name)] = true
 				text := writes.rows(e.Record.Content)[name]
 				if text, isNew := strings.CutSuffix(text, fmt.Sprintf(" (txn %d)", commit.XID)); isNew && (w.record == nil || e.Record.End < w.record.End) {
-					w.page, w.record, w.row, w.Title = c.ID, e.Record, name, fmt.Sprintf("%s writes %s %s", w.client, name, text)
+					w.page, w.record, w.row, w.value = c.ID, e.Record, name, text
+					w.Title = fmt.Sprintf("%s writes %s %s", w.client, name, text)
 				}
 			}
 		}

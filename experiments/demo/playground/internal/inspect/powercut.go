@@ -130,8 +130,10 @@ func (w *Write) judgeChecks(fate string, cut time.Duration, damage pagehistory.F
 		return damaged, text + "No check noticed the damage."
 	case text == "" && w.run.HasLostCommits:
 		return fate, "The checks hold only because the plan's settings allow such a loss."
+	case text == "" && damage == undamaged && w.run.KeptAllCommits:
+		return fate, "No acknowledged commit was lost. All checks hold: the simulator found no broken promise or damage."
 	case text == "" && damage == undamaged:
-		return fate, "All checks hold: the simulator's tests found no broken promise to a client, and no damage."
+		return fate, "All checks hold: the simulator found no broken promise or damage."
 	case failed == nil:
 		return fate, text + "No check failed."
 	case fate == damaged || damage != undamaged:

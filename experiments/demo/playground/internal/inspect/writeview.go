@@ -129,6 +129,8 @@ func (w *Write) logPlace(node *recording.Node, at time.Duration) Place {
 		place.Label = fmt.Sprintf("WAL (zone %s)", node.Zone)
 	}
 
+	w.markGaps(place.Boxes, node, at, has)
+
 	isSuspect := slices.ContainsFunc(w.syncedCopies(at), func(c walCopy) bool { return c.node == node && w.ignoresSyncs(node, c.Synced) })
 	switch {
 	case place.Boxes[commitBox][0] != "commit":
@@ -139,10 +141,40 @@ func (w *Write) logPlace(node *recording.Node, at time.Duration) Place {
 		place.Note, place.Tone = "commit synced, says a faulty disk", "alert"
 	case w.isLost:
 		place.Note, place.Tone = "× synced, but not used by recovery", "alert"
+	case slices.ContainsFunc(place.Boxes[:commitBox], func(b Box) bool { return b[0] == "missing" }):
+		place.Note, place.Tone = "✓ synced, after a gap", "synced"
 	default:
 		place.Note, place.Tone = "✓ commit synced", "synced"
 	}
 	return place
+}
+
+// markGaps replaces each box of a node's WAL in which the node lacks a record, although it has a later one.
+func (w *Write) markGaps(boxes []Box, node *recording.Node, at time.Duration, has func(record int) bool) {
+	eventually, pageCopies := w.run.Stored(node.Name, recording.Never-1), w.run.Marks(node.Name, pageCopyMark)
+
+	hasLater := false
+	for i, r := range slices.Backward(w.run.Records) {
+		if r.Appended > at || r.Discarded <= at {
+			continue
+		}
+		hasLater = hasLater || has(i)
+
+		// A node does not need a record of another part of the volume, or one whose pages it has copied.
+		copied := pageCopies.Next(r.Appended)
+		isNeeded := eventually[i] || at < copied && copied != recording.Never
+		switch {
+		case has(i) || !hasLater || !isNeeded:
+		case i == w.change:
+			boxes[changeBox] = Box{"missing", "missing"}
+		case i == w.index:
+			boxes[commitBox] = Box{"missing", "missing"}
+		case i < w.index:
+			boxes[earlierBox] = Box{"missing", "gap"}
+		default:
+			boxes[len(boxes)-1] = Box{"missing", "gap"}
+		}
+	}
 }
 
 // pagePlace draws a copy of the page as old, as new, or as part of each. A new page includes the write.
@@ -156,6 +188,11 @@ func (w *Write) pagePlace(label string, c *PageCopy, at time.Duration) Place {
 
 	if i := slices.IndexFunc(c.Rows, func(row string) bool { return strings.HasPrefix(row, w.row+" ") }); i >= 0 {
 		place.Note, _, _ = strings.Cut(c.Rows[i], " (")
+
+		// The copy has the row's newest version, which a later write may have made.
+		if own := w.row + " " + w.value; isNew && !strings.HasPrefix(c.Rows[i], own+" (") {
+			place.Note = own + " (overwritten)"
+		}
 	}
 	isPending := !w.isCut && !w.isAnswered(at) && len(w.syncedCopies(at)) < max(1, w.commit.Required)
 	if isNew && (isPending || !w.isLogged(at+1) || w.isLost) {
