@@ -109,7 +109,7 @@ func (s Site) addSimulator(ctx context.Context, checkout, name, tags string) err
 	}
 	// The viewer decompresses, because many static hosts do not compress WebAssembly.
 	var compressed bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&compressed, 8) // it fails only for an invalid level
+	w, _ := gzip.NewWriterLevel(&compressed, gzip.BestCompression) // it fails only for an invalid level
 	if _, err := w.Write(wasm); err != nil {
 		return err
 	}
