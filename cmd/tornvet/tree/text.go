@@ -11,7 +11,7 @@ import (
 
 // layout is rule T3: all that the top level may hold.
 var layout = []string{
-	".ci", ".gitattributes", ".github", ".gitignore", "CHANGELOG.md", "LICENSE", "NOTES.md", "README.md", "checkers", "cmd", "doc.go", "docs",
+	".ci", ".gitattributes", ".github", ".gitignore", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "NOTES.md", "README.md", "checkers", "cmd", "doc.go", "docs",
 	"engine", "experiments", "faults", "go.mod", "go.sum", "internal", "model", "sim",
 }
 
