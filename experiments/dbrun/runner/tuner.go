@@ -146,14 +146,23 @@ func drawLayout(c run.Overrides, sc *Scenario, seed uint64) (layout []faults.KV)
 			layout = append(layout, faults.KV{Key: d.Key, Value: d.Values[r.N(uint64(len(d.Values)))]})
 		}
 	}
-	f := scenario.Faults{Space: sc.Space}
+	sc.Space = sc.SpaceWith(layout)
+	return layout
+}
+
+// SpaceWith returns Space with the nodes and marks that exist under the given settings.
+func (s Scenario) SpaceWith(config []faults.KV) faults.Space {
+	if s.extend == nil {
+		return s.Space
+	}
+
+	f := scenario.Faults{Space: s.Space}
 	for _, shared := range []*[]string{&f.Hosts, &f.Machines, &f.Zones, &f.Markers, &f.Marks} {
 		*shared = slices.Clone(*shared)
 	}
 	f.Disks, f.Config, f.Profile = slices.Clone(f.Disks), slices.Clone(f.Config), f.Profile.With(faults.Profile{})
-	sc.extend(scenario.NewValues(faults.Plan{Config: layout}, nil), &f)
-	sc.Space = f.Space
-	return layout
+	s.extend(scenario.NewValues(faults.Plan{Config: config}, nil), &f)
+	return f.Space
 }
 
 // drawEncryption turns encryption on in a few plans of the built-in designs. Table

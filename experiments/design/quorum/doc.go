@@ -12,15 +12,15 @@
 // in the same zone. quorum.move moves segments at random, to test that protocol. This study congests
 // both nodes of the writer's zone:
 //
-//	tornpage study quorum/sysbench --vary quorum.rebalance=0s,100ms --set quorum.spares=3 \
+//	tornpage study quorum/sysbench --vary quorum.rebalance=0s,100ms \
 //		--set keys=20000 --set pool.pages=256 --set clients=4 --duration 3s \
 //		--fault 'at 0s nic s1-m slow=500x' --fault 'at 0s nic s4-m slow=500x'
 //
 // # The storage monitor
 //
-// quorum.rebuild adds two storage monitors, repair and repair2, and the object store metadata, all
-// in the zone control. A monitor waits for at least 40 ms, whatever the setting. Unless the plan
-// sets them, restart.delay becomes 20 ms, and the horizon moves past the repair of faults that never end.
+// Unless quorum.rebuild is 0, there are two storage monitors, repair and repair2, and the object store metadata,
+// all in the zone control. A monitor waits for at least 40 ms, whatever the setting. Unless the plan sets
+// them, restart.delay becomes 20 ms, and the horizon moves past the repair of storage faults that never end.
 //
 // # Replicas and failover
 //

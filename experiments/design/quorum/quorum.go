@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/cluster"
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/experiments/design/internal/timing"
@@ -88,6 +89,9 @@ func VolumeConfig(env *scenario.Env) quorum.Config {
 
 // fitTimeouts adapts the volume's timeouts to the mode and the hardware.
 func fitTimeouts(env *scenario.Env, q *quorum.Config) {
+	if env.Mode == scenario.Served || env.BulkLoad { // they have no storage monitor
+		q.Rebuild, q.Node.Register = 0, objects.Config{}
+	}
 	if env.Mode == scenario.Served {
 		// Real processes share cores and a disk. With the defaults they would resend
 		// WAL that is merely queued, and drop replicas that are merely slow.
@@ -135,6 +139,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
 	t.Guarantees = scenario.StandardGuarantees | scenario.DurableAfterDiskLoss
+	t.DataCopies = scheme.Size() // spares are empty
 	if v.protocol != nil {
 		t.LaggingCopy = v.protocol.laggingMember
 		if len(cfg.Nodes) > scheme.Size() {

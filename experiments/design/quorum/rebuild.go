@@ -29,15 +29,16 @@ const (
 var storageMonitors = []string{"repair", "repair2"}
 
 // readRebuild counts as a runtime setting because a bulk load runs without the monitor. Turning
-// it off is not safe, but only serve reopens data under other settings, and it refuses this one.
+// it off is not safe, but only serve reopens data under other settings, and it has no monitor.
+// The default outlasts the outages of a short plan, which thus show their stall.
 func readRebuild(v *scenario.Values) time.Duration {
 	return v.Config(rebuildKey, "silence after which a storage monitor restores a lost write quorum, or replaces segments without a writer; 0: no monitor").
-		NetworkTimeout().Runtime().Duration(0, 0, 24*time.Hour)
+		NetworkTimeout().Runtime().Measured("10s").Duration(time.Second, 0, 24*time.Hour)
 }
 
 // checkRebuild refuses the storage monitor under serve.
 func checkRebuild(env *scenario.Env) error {
-	if env.Mode != scenario.Served || readRebuild(env.Values) == 0 {
+	if env.Mode != scenario.Served || !env.Values.Given(rebuildKey) || readRebuild(env.Values) == 0 {
 		return nil
 	}
 	return &faults.SettingError{Line: "config", Key: rebuildKey, Err: errors.New("serve has no storage monitor; leave the setting out, or use run or study")}
@@ -55,12 +56,14 @@ func (v *volume) addStorageMonitors(t *scenario.Topology) {
 		env.Hardware.RestartDelay = 20 * time.Millisecond
 	}
 
-	// The run restarts everything at its horizon. Nodes that a plan never restarts must stay down until after their repair.
-	wait := min(cfg.Rebuild, longestAwaitedRebuild)
-	if _, ends := env.Plan.QuietAt(); !ends && env.Mode == scenario.Checked && !env.Values.GivenParam("horizon") {
-		env.Settings.Horizon += run.LengthOf(env.Plan) + 3*wait
+	if wait := min(cfg.Rebuild, longestAwaitedRebuild); v.hasOutageOf(wait) {
+		t.Slowdown = 1 + int(wait/time.Second)
+
+		// The run restarts everything at its horizon. Nodes that a plan never restarts must stay down until after their repair.
+		if _, ends := env.Plan.QuietAt(); !ends && env.Mode == scenario.Checked && !env.Values.GivenParam("horizon") {
+			env.Settings.Horizon += run.LengthOf(env.Plan) + 3*wait
+		}
 	}
-	t.Slowdown = 1 + int(wait/time.Second)
 
 	t.Nodes = append(t.Nodes, objectStore(env, metadataName, controlZone, func(m host.Machine) {
 		objects.Run(v.protocol.watchRegister(m), cfg.Node.Register)
@@ -72,6 +75,20 @@ func (v *volume) addStorageMonitors(t *scenario.Topology) {
 			monitor.Run(env.Server(m))
 		}))
 	}
+}
+
+// hasOutageOf reports whether the plan has a fault of a storage node or a zone that lasts so long.
+// Other plans need no time for a rebuild, and keep the usual limits.
+func (v *volume) hasOutageOf(length time.Duration) bool {
+	isStorage := func(name string) bool {
+		return slices.Contains(zones, name) ||
+			slices.ContainsFunc(v.settings.quorum.Node.Nodes, func(n string) bool { return name == n || name == scenario.MachineOf(n) })
+	}
+
+	return slices.ContainsFunc(v.env.Plan.Steps, func(s faults.Step) bool {
+		target := faults.Describe(s.Action).Target
+		return faults.Lasting(s.Action) && (s.For == 0 || s.For >= length) && (isStorage(target.On.Name) || isStorage(target.Peer.Name))
+	})
 }
 
 // describeRebuild says what a storage monitor did, with the details after a colon.
@@ -103,8 +120,8 @@ func listNodes(nodes []member.Node) string {
 	return format.List(names)
 }
 
-// rebuildLayout gives a storage monitor to one plan in four.
-var rebuildLayout = faults.Vary(rebuildKey, "0s", "0s", "0s", "0s", "0s", "0s", "40ms", "100ms")
+// rebuildLayout gives a storage monitor to three plans in eight.
+var rebuildLayout = faults.Vary(rebuildKey, "0s", "0s", "0s", "0s", "0s", "1s", "40ms", "100ms")
 
 // targetStorageMonitors extends the faults to the monitors and the register of a layout that has them.
 func targetStorageMonitors(layout *scenario.Values, f *scenario.Faults) {

@@ -72,8 +72,8 @@ func readVolume(v *scenario.Values, s *settings) {
 		layout("scheme", "write quorum and number of copies; full+tail: three copies with pages, three with WAL only").Sometimes("full+tail", "3/4", "2/3", "3/3").Choice(schemes[0], schemes...)))
 	q.Unacknowledged = int(tuning("unacknowledged", "WAL that may await its write quorum").Draw("4KiB", "64KiB", "1MiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
 	s.replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
-	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(0, 0, 54))
-	nodes := max(int(layout("nodes", "storage nodes, spares included").Sometimes("9", "12").Int(6, 6, 60)), 6+q.Spares)
+	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(3, 0, 54))
+	nodes := max(int(layout("nodes", "storage nodes, spares included; never fewer than six plus the spares").Sometimes("9", "12").Int(6, 6, 60)), 6+q.Spares)
 	s.move = tuning("move", "interval between segment moves; 0: never").Draw("0s", "60ms").Duration(0, 0, 24*time.Hour)
 	s.rebalance = tuning("rebalance", "interval at which a segment may move off the slowest node, to a spare in its zone; 0: never").
 		Sometimes("20ms").Duration(0, 0, 24*time.Hour)

@@ -80,7 +80,7 @@ func rareMarks() map[string]string {
 // the packages reach them.
 func rareQuorumMarks() map[string]string {
 	const (
-		monitor      = "only with quorum.rebuild, which one plan in four has; TestHuntsRebuild counts them"
+		monitor      = "only with quorum.rebuild, which three plans in eight have; TestHuntsRebuild counts them"
 		rot, lost    = "rot on a disk, which few plans have", "a lost disk, which few plans have"
 		members      = "spare nodes and a silent or moved member, which few plans have together"
 		two          = "two writers that open at a time, or one that dies while it does"

@@ -24,8 +24,8 @@ func namesOf(sc experiments.Scenario, p faults.Plan) (*namesJSON, error) {
 		return nil, app.Usage(err, "try: tornpage list "+sc.Name+" --all")
 	}
 
-	space := sc.Space
-	marks := slices.Concat(faults.BuiltinMarks(), sc.Must(), space.Marks, space.Profile.Marks, space.Profile.RareMarks)
+	space := sc.SpaceWith(p.Config)
+	marks := slices.Concat(faults.BuiltinMarks(), sc.Must(), space.Marks, space.Profile.Marks, space.Profile.RareMarks, space.Profile.Transitions)
 	slices.Sort(marks)
 	return &namesJSON{machines, slices.Compact(marks)}, nil
 }
