@@ -20,7 +20,8 @@ type Config struct {
 	Zones int
 	// Spares is how many nodes, the last ones, get no segment at first.
 	Spares int
-	// Scheme is the quorum. Default member.FourOfSix.
+	// Scheme is the quorum. Default member.FourOfSix. Unless it is Repairable, no member is
+	// replaced, and Rebuild must be 0.
 	Scheme member.Scheme
 	// Extent says how pages spread over protection groups.
 	Extent extent.Config

@@ -21,7 +21,7 @@ type change struct {
 // two leaves. It decides one thing at a time. Unless mayBegin is set, it leaves a group
 // alone that is not under repair already.
 func (w *Writer) repair(g *group, mayBegin bool) {
-	if w.rebuilding {
+	if w.rebuilding || !w.cfg.Scheme.Repairable() {
 		return
 	}
 	if g.change != nil {
@@ -98,6 +98,9 @@ func (w *Writer) replace(g *group, old member.Member, by member.Node) {
 func (w *Writer) Move(group uint32, from, to string) error {
 	if int(group) >= len(w.groups) {
 		return fmt.Errorf("quorum: the volume has %d groups: there is no number %d", len(w.groups), group)
+	}
+	if !w.cfg.Scheme.Repairable() {
+		return fmt.Errorf("quorum: the members of %v cannot change safely", w.cfg.Scheme)
 	}
 	g := w.groups[group]
 	if !g.ready { // a later writer may not know of it, and would begin it anew

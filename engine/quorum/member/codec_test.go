@@ -36,7 +36,7 @@ func TestNoGroup(t *testing.T) {
 	require.Empty(t, g.Members())
 	require.Equal(t, "no group", g.String())
 	_, err := member.New(99, nil)
-	require.EqualError(t, err, "scheme 99 does not exist: take one from 0 to 4")
+	require.EqualError(t, err, "scheme 99 does not exist: take a named one, or one of NewScheme")
 	defer func() { require.IsType(t, &invariant.Violation{}, recover()) }()
 	g.Encode(nil)
 }

@@ -72,6 +72,8 @@
 //
 // # Not promised
 //
+//   - Q1 to Q4 and Q7 for a scheme that is not Repairable. NewScheme accepts it, so
+//     that a run can show what it loses.
 //   - Repair with ThreeOfThree: a dead member is part of every write quorum, so
 //     no change can be stored without it. Only a storage monitor, which decides
 //     outside the group, can replace it (rule V13 of package quorum).
@@ -80,5 +82,5 @@
 // Source: Verbitski et al., Amazon Aurora: On Avoiding Distributed Consensus for
 // I/Os, Commits, and Membership Changes, SIGMOD 2018, §4.
 //
-// Reading route: member.go, quorum.go, change.go, codec.go.
+// Reading route: scheme.go, member.go, quorum.go, change.go, codec.go.
 package member

@@ -23,61 +23,6 @@ func (m Member) String() string {
 	return fmt.Sprint(uint32(m.Node))
 }
 
-// Scheme is a quorum design: how many members there are, how many of them a
-// write needs and how many a read.
-type Scheme uint8
-
-// The schemes.
-const (
-	FourOfSix    Scheme = iota // writes 4/6, reads 3/6
-	ThreeOfFour                // writes 3/4, reads 2/4
-	ThreeOfThree               // writes 3/3, reads 1/3
-	TwoOfThree                 // writes 2/3, reads 2/3
-	FullAndTail                // 3 full, 3 tail; writes 4/6 or all full, reads 3/6 with one full
-)
-
-// sizes says how many members there are, tails among them, and how many of
-// them a write and a read need. A scheme that does not exist has no members.
-func (s Scheme) sizes() (members, tails, write, read int) {
-	switch s {
-	case FourOfSix:
-		return 6, 0, 4, 3
-	case ThreeOfFour:
-		return 4, 0, 3, 2
-	case ThreeOfThree:
-		return 3, 0, 3, 1
-	case TwoOfThree:
-		return 3, 0, 2, 2
-	case FullAndTail:
-		return 6, 3, 4, 3
-	}
-	return 0, 0, 0, 0
-}
-
-// Size is the number of members of a group; 0 for a scheme that does not exist.
-func (s Scheme) Size() int {
-	members, _, _, _ := s.sizes()
-	return members
-}
-
-// Spare is how many members a write can do without.
-func (s Scheme) Spare() int {
-	members, _, write, _ := s.sizes()
-	return members - write
-}
-
-// String names the scheme by its write quorum.
-func (s Scheme) String() string {
-	members, tails, write, _ := s.sizes()
-	switch {
-	case members == 0:
-		return fmt.Sprintf("scheme %d", uint8(s))
-	case tails > 0:
-		return fmt.Sprintf("%d/%d with %d tails", write, members, tails)
-	}
-	return fmt.Sprintf("%d/%d", write, members)
-}
-
 // Group is the membership of a protection group at one epoch. New, Decode and
 // the changes make groups; nobody edits one, so copies may share Sets.
 type Group struct {
@@ -93,7 +38,7 @@ type Group struct {
 func New(scheme Scheme, members []Member) (Group, error) {
 	size, tails, _, _ := scheme.sizes()
 	if size == 0 {
-		return Group{}, fmt.Errorf("%v does not exist: take one from %d to %d", scheme, FourOfSix, FullAndTail)
+		return Group{}, fmt.Errorf("%v does not exist: take a named one, or one of NewScheme", scheme)
 	}
 	if len(members) != size {
 		return Group{}, fmt.Errorf("a group of %v has %d members, not %d: name as many", scheme, size, len(members))

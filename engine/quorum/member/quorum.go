@@ -74,19 +74,18 @@ func (g *Group) Reached(scl func(Node) wal.LSN) wal.LSN {
 }
 
 // reachedBy is Reached for one set, of which spare members may lag behind.
-// There are at most two of these, so the three lowest SCLs are all it keeps.
 func reachedBy(set []Member, spare int, scl func(Node) wal.LSN) wal.LSN {
-	const top = ^wal.LSN(0)
-	lowest := [3]wal.LSN{top, top, top} // ascending
-	full := top                         // the lowest of the full members
-	for _, m := range set {
+	var lowest [maxMembers]wal.LSN // ascending
+	full := ^wal.LSN(0)            // the lowest of the full members
+	for n, m := range set {
 		l := scl(m.Node)
 		if !m.Tail {
 			full = min(full, l)
 		}
-		lowest[0], l = min(lowest[0], l), max(lowest[0], l)
-		lowest[1], l = min(lowest[1], l), max(lowest[1], l)
-		lowest[2] = min(lowest[2], l)
+		for i := range n {
+			lowest[i], l = min(lowest[i], l), max(lowest[i], l)
+		}
+		lowest[n] = l
 	}
 	return max(lowest[spare], full)
 }

@@ -11,7 +11,9 @@ import (
 	"tornpage/engine/wal"
 )
 
-var schemes = []member.Scheme{member.FourOfSix, member.ThreeOfFour, member.ThreeOfThree, member.TwoOfThree, member.FullAndTail}
+var fiveOfSix, _ = member.NewScheme(6, 5, 2)
+
+var schemes = []member.Scheme{member.FourOfSix, member.ThreeOfFour, member.ThreeOfThree, member.TwoOfThree, member.FullAndTail, fiveOfSix}
 
 // fresh makes a group on nodes 0 and up. Every other member is a tail, if the
 // scheme has tails.

@@ -11,7 +11,7 @@ import (
 // availability declares the lasting faults of the storage nodes, and of what repairs them, that the volume serves through.
 func (v *volume) availability() faults.Availability {
 	cfg := &v.settings.quorum
-	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: cfg.Scheme.Spare()}}
+	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: dispensable(cfg.Scheme)}}
 	if cfg.Rebuild == 0 {
 		return declared
 	}
@@ -38,9 +38,10 @@ func (v *volume) canRebuild(impaired faults.Impaired) bool {
 
 	healthy := len(nodes) - impaired.Count(faulty, nodes...)
 	return healthy >= writeQuorum(scheme) && !slices.ContainsFunc(v.memberships(), func(members []string) bool {
-		// With full+tail, three copies can be without pages.
+		// A rebuild fills at most two spares. With full+tail, three copies can be without pages.
 		lost := impaired.Count(faulty, members...)
-		return lost > scheme.Spare() && (scheme == member.FullAndTail || scheme.Size()-lost < readQuorumSize(scheme))
+		needed := lost - scheme.Spare()
+		return needed > 2 || needed > 0 && (scheme == member.FullAndTail || scheme.Size()-lost < readQuorumSize(scheme))
 	})
 }
 

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"slices"
 	"time"
 
 	"tornpage/experiments/scenario"
@@ -36,12 +37,17 @@ func volumeProfile(writers ...string) faults.Profile {
 	}
 }
 
-// extendVolume extends the faults to the spare nodes and the storage monitors of a layout.
+// extendVolume extends the faults to the spare nodes, the storage monitors and the write quorum of a layout.
 func extendVolume(layout *scenario.Values, f *scenario.Faults) {
 	var s settings
 	readVolume(layout, &s)
 	f.TargetSpares(nodeName(1), s.quorum.Node.Nodes[6:], hotlogDisk, pagesDisk)
-	targetStorageMonitors(layout, f)
+	targetStorageMonitors(s.quorum.Rebuild, f)
+
+	if scheme := s.quorum.Scheme; scheme.Size() == 6 {
+		storage := slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return slices.Contains(r.Hosts, nodeName(1)) })
+		f.Profile.Roles[storage].WriteQuorum = writeQuorum(scheme)
+	}
 }
 
 func singleWriterProfile() faults.Profile {

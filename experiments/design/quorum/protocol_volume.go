@@ -59,11 +59,6 @@ type nodeSet uint64
 func (s nodeSet) has(n member.Node) bool { return s&(1<<n) != 0 }
 func (s nodeSet) count() int             { return bits.OnesCount64(uint64(s)) }
 
-// smallestWriteQuorum and isReadQuorum state each scheme's quorums independently of the engine.
-func smallestWriteQuorum(s member.Scheme) int { return [...]int{4, 3, 3, 2, 3}[s] }
-
-func readQuorumSize(s member.Scheme) int { return [...]int{3, 2, 1, 2, 3}[s] }
-
 func isReadQuorum(s member.Scheme, set []member.Member, has func(member.Node) bool) bool {
 	count, withPages := 0, false
 	for _, m := range set {

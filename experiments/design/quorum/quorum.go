@@ -275,7 +275,7 @@ func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults)
 		f.Target(nodeName(i+1), hotlogDisk, pagesDisk)
 		f.Markers = append(f.Markers, nodeName(i+1))
 	}
-	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout}, extendVolume
+	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout, {Key: schemeKey}}, extendVolume
 	f.Config = scenario.Dims(scenario.Common("pool.lasting"), declare(readVolume),
 		scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Marks = []string{"quorum.promised", "quorum.installed", "quorum.coalesced", "quorum.log-dropped", "quorum.gap", "quorum.gossip-filled",

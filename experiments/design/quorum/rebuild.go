@@ -124,8 +124,7 @@ func listNodes(nodes []member.Node) string {
 var rebuildLayout = faults.Vary(rebuildKey, "0s", "0s", "0s", "0s", "0s", "1s", "40ms", "100ms")
 
 // targetStorageMonitors extends the faults to the monitors and the register of a layout that has them.
-func targetStorageMonitors(layout *scenario.Values, f *scenario.Faults) {
-	rebuild := readRebuild(layout)
+func targetStorageMonitors(rebuild time.Duration, f *scenario.Faults) {
 	if rebuild == 0 {
 		return
 	}

@@ -291,7 +291,7 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 	slowest := disk.Write.Longest() + disk.Barrier.Longest()
 	calls := 0
 	for _, w := range s.watches {
-		owed := s.owed(w.process, scheme.Spare(), nodes, nil)
+		owed := s.owed(w.process, dispensable(scheme), nodes, nil)
 		for _, at := range w.started {
 			if slices.ContainsFunc(owed, func(o checkers.Span) bool { return o.From <= at && at < o.Until }) {
 				calls++
@@ -299,7 +299,7 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 		}
 
 		if len(w.long) > 0 && v.Green() {
-			v = s.checkCalls(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
+			v = s.checkCalls(w.long, s.owed(w.process, dispensable(scheme)-1, nodes, s.slowSyncs), bound)
 		}
 		if len(w.long) > 0 && v.Green() {
 			v = s.checkCalls(w.long, owed, bound+slowest)

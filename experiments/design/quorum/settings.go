@@ -7,7 +7,6 @@ import (
 	"tornpage/engine/cluster"
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
-	"tornpage/engine/quorum/member"
 	"tornpage/experiments/design/internal/ha"
 	"tornpage/experiments/scenario"
 )
@@ -67,9 +66,7 @@ func readVolume(v *scenario.Values, s *settings) {
 	layout := func(key, help string) scenario.Field { return v.Config("quorum."+key, help) }
 	s.quorum = quorum.Config{Zones: len(zones), Writers: []string{scenario.WriterName}}
 	q, n := &s.quorum, &s.quorum.Node
-	schemes := []string{"4/6", "3/4", "3/3", "2/3", "full+tail"} // in the order of member.Scheme
-	q.Scheme = member.Scheme(slices.Index(schemes,
-		layout("scheme", "write quorum and number of copies; full+tail: three copies with pages, three with WAL only").Sometimes("full+tail", "3/4", "2/3", "3/3").Choice(schemes[0], schemes...)))
+	q.Scheme = readScheme(v)
 	q.Unacknowledged = int(tuning("unacknowledged", "WAL that may await its write quorum").Draw("4KiB", "64KiB", "1MiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
 	s.replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
 	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(3, 0, 54))
@@ -79,8 +76,8 @@ func readVolume(v *scenario.Values, s *settings) {
 		Sometimes("20ms").Duration(0, 0, 24*time.Hour)
 	q.Suspect = tuning("suspect", "silence after which a segment is replaced").
 		NetworkTimeout().Draw("50ms", "200ms").Measured("10s").Duration(100*time.Millisecond, time.Millisecond, 24*time.Hour)
-	if q.Rebuild = readRebuild(v); q.Rebuild > 0 {
-		n.Register.Server = metadataName
+	if rebuild := readRebuild(v); rebuild > 0 && q.Scheme.Repairable() {
+		q.Rebuild, n.Register.Server = rebuild, metadataName
 	}
 	q.Extent.Extent = uint32(layout("extent", "consecutive pages placed in one protection group").Draw("1", "4", "16").Measured("128").Int(4, 1, 1<<20))
 	q.Extent.Groups = uint32(layout("groups", "protection groups of a new volume").Draw("1", "2", "3").Measured("1").Int(2, 1, 64))
