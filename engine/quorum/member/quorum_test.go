@@ -123,6 +123,7 @@ func TestChangesStopNoWrites(t *testing.T) {
 func TestSchemes(t *testing.T) {
 	words := map[member.Scheme]struct{ write, read func(full, tail int) bool }{
 		member.FourOfSix:    {func(f, _ int) bool { return f >= 4 }, func(f, _ int) bool { return f >= 3 }},
+		fiveOfSix:           {func(f, _ int) bool { return f >= 5 }, func(f, _ int) bool { return f >= 2 }},
 		member.ThreeOfFour:  {func(f, _ int) bool { return f >= 3 }, func(f, _ int) bool { return f >= 2 }},
 		member.ThreeOfThree: {func(f, _ int) bool { return f == 3 }, func(f, _ int) bool { return f >= 1 }},
 		member.TwoOfThree:   {func(f, _ int) bool { return f >= 2 }, func(f, _ int) bool { return f >= 2 }},

@@ -105,7 +105,7 @@ func TestClientLeavesPausedProxy(t *testing.T) {
 }
 
 func TestLostQuorumIsNoStall(t *testing.T) {
-	_, plan := parsePlan(t, "scenario quorum/register\nseed 1\nat 100ms zone c down\nat 100ms disk s2-m/hotlog stall\nat 3s quiet\n")
+	_, plan := parsePlan(t, "scenario quorum/register\nconfig quorum.rebuild=0s\nseed 1\nat 100ms zone c down\nat 100ms disk s2-m/hotlog stall\nat 3s quiet\n")
 	runGreen(t, plan, run.Options{})
 }
 

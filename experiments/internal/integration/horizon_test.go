@@ -34,7 +34,7 @@ func TestFaultsBeyondTheHorizon(t *testing.T) {
 		{"endless but harmless", "local/register", "at 10ms disk db-m/wal slow=2x", checkers.Holds, ""},
 		{"late", "local/bank", "after event 1 +1001ms for 90s pause db", checkers.Undecided, "step 1 (pause db) acted after the horizon"},
 		{"lost reply", "local/mixed", "after 2 db.opened +30ms for 1500ms cut db -> audit", checkers.Undecided, "after the horizon"},
-		{"late on one copy", "quorum/register", "after 2 quorum.took-over for 20s pause s1", checkers.Undecided, "after the horizon"},
+		{"late on one copy", "quorum/register", "config quorum.spares=0 quorum.rebuild=0s\nafter 2 quorum.took-over for 20s pause s1", checkers.Undecided, "after the horizon"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := measureWithOptions(t, "tornpage plan 1\nscenario "+c.scenario+" ops=20\nseed 1\n"+c.steps, run.Options{})
