@@ -27,11 +27,14 @@ func NewAttachment(m host.Machine, cfg Config) Attachment {
 // Epoch orders the writers of a volume. It is valid from the mark volume.attached on.
 func (a Attachment) Epoch() uint64 { return a.c.epoch }
 
-// Stalled reports whether Config.Volume is not attached, is unreachable, or has
-// writes outstanding and has acknowledged none for Config.Silence.
+// Stalled reports whether a writer in the other zone might do better: Config.Volume is stale, is not attached, is
+// unreachable, or has writes outstanding and has acknowledged none for Config.Silence.
 func (a Attachment) Stalled() bool {
 	c := a.c
-	return !c.open || c.home.link == nil || c.home.acked < c.home.sent && c.m.Now()-c.lastAck > c.cfg.Silence
+	if c.alone || c.consulting { // the other zone is stale, or is the one that does not answer
+		return false
+	}
+	return c.home.link == nil || c.home.acked < c.home.sent && c.m.Now()-c.lastAck > c.cfg.Silence
 }
 
 // Disk implements host.Machine. A volume has a disk of every name.

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/engine/errkind"
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 )
 
 // client is the machine's side of a volume: a page cache above a log that two
@@ -27,6 +28,11 @@ type client struct {
 	lastAck time.Duration
 	created uint64
 	changes []entry // of names, not in the log yet
+
+	store      *objects.Client // of the register; nil: none
+	alone      bool            // the register says that the other zone is stale, and nothing waits for it
+	consulting bool            // the writer is attaching, and waits for the other zone's state
+	resyncing  bool            // the other zone is copying this one
 
 	dirty  int // bytes of blocks
 	cached int // of all blocks
@@ -58,113 +64,17 @@ func newClient(m host.Machine, cfg Config) *client {
 	if cfg.Standby != "" {
 		// Step 3 of the chain comes after steps 1 and 2.
 		c.far = feed(cfg.Standby, func() uint64 { return c.home.acked }, c.strange, func() {})
+		c.far.mend = c.resyncFar
+	}
+	if cfg.Register.Server != "" {
+		cfg.Register.Tries = 1 // the register is read again before a retry
+		c.store = objects.NewClient(m, cfg.Register)
 	}
 	return c
 }
 
 func (c *client) strange(m *message) error {
 	return fmt.Errorf("volume: a message of kind %d makes no sense here", m.kind)
-}
-
-// ready opens the volume, once.
-func (c *client) ready() {
-	if c.open {
-		return
-	}
-	c.opening.Lock()
-	defer c.opening.Unlock()
-	for !c.open {
-		if err := c.tryOpen(); err != nil {
-			c.m.Sleep(c.cfg.Retry)
-		}
-	}
-}
-
-// tryOpen makes both chains equal, takes the volume over, and learns its files
-// (rule V6).
-func (c *client) tryOpen() error {
-	at, err := c.agree()
-	if err != nil {
-		return err
-	}
-	files, err := ask(c.m, &c.cfg, c.cfg.Volume, &message{kind: msgList})
-	if err != nil {
-		return err
-	}
-	all, err := decodeList(files.body)
-	if err != nil || files.kind != msgFiles || files.at != at {
-		return errors.Join(err, errors.New("volume: it has changed meanwhile"))
-	}
-	c.log.base = at
-	// No two writers have one epoch, not even those that begin at the same time.
-	c.epoch = (at.epoch>>16+1)<<16 | uint64(c.m.Lookup(c.m.Name()))&0xffff
-	c.created = c.epoch << 24
-	for _, f := range all {
-		if f.name != "" { // those without are dropped now
-			i := &inode{c: c, id: f.id, size: f.size, kept: f.size, sent: f.size, named: true, blocks: map[int64]*block{}, last: at}
-			c.names[f.name] = i
-			c.inodes = append(c.inodes, i)
-		}
-	}
-	c.append(&entry{op: opTake, at: int64(at.epoch)})
-	c.m.Go("volume", c.home.run)
-	if c.far != nil {
-		c.m.Go("standby", c.far.run)
-	}
-	c.await(c.log.end().seq, host.WaitName)
-	c.open = true
-	c.m.Mark("volume.attached")
-	c.m.Go("writeback", c.writeBack)
-	return nil
-}
-
-// agree gives the end of the log, once it is the same in both zones: the chain
-// that has less follows the other one.
-func (c *client) agree() (point, error) {
-	for {
-		a, err := c.state(c.cfg.Volume)
-		if err != nil || c.far == nil {
-			return a.at, err
-		}
-		b, err := c.state(c.cfg.Standby)
-		if err != nil || a.at == b.at {
-			return a.at, err
-		}
-		c.m.Mark("volume.chains-differ")
-		to, at, source := c.cfg.Standby, b.at, a.body
-		// A higher epoch here may be a takeover that never reached the other zone,
-		// where a writer has committed since.
-		if a.at.less(b.at) || c.cfg.StandbyVolume != "" && a.at.epoch != b.at.epoch {
-			to, at, source = c.cfg.Volume, a.at, b.body
-		}
-		if err := c.order(to, at, source); err != nil {
-			return point{}, err
-		}
-	}
-}
-
-func (c *client) state(of string) (message, error) {
-	st, err := ask(c.m, &c.cfg, of, &message{kind: msgHello})
-	if err == nil && st.kind != msgState {
-		err = c.strange(&st)
-	}
-	return st, err
-}
-
-// order lets a server follow another one, unless its log no longer ends at at.
-func (c *client) order(to string, at point, source []byte) error {
-	l, err := dial(c.m, &c.cfg, to)
-	if err != nil {
-		return err
-	}
-	defer l.Close()
-	l.send(&message{kind: msgHello})
-	if st, err := l.recv(); err != nil || st.at != at {
-		return err
-	}
-	l.send(&message{kind: msgFollow, body: source})
-	_, err = l.recv()
-	return err
 }
 
 // ErrTakenOver is the reason with which a superseded writer exits.
@@ -195,9 +105,9 @@ func (c *client) append(e *entry) {
 	c.log.put(c.epoch, appendEntry(nil, e))
 }
 
-// acked is the end of what all copies have.
+// acked is the end of what all current zones have.
 func (c *client) acked() uint64 {
-	if c.far == nil {
+	if c.far == nil || c.alone {
 		return c.home.acked
 	}
 	return min(c.home.acked, c.far.acked)
@@ -209,7 +119,7 @@ func (c *client) progress() {
 	if c.far != nil {
 		c.far.feed()
 	}
-	c.log.forget(c.acked(), 0)
+	c.trimLog()
 	c.wake()
 }
 
@@ -230,11 +140,15 @@ func (c *client) wait(ev host.WaitEvent) {
 	c.moved[ev].Wait()
 }
 
-// await sends what the log has, and blocks until all copies have it up to seq.
+// await sends what the log has, and blocks until all current zones have it up to seq.
 func (c *client) await(seq uint64, ev host.WaitEvent) {
 	c.home.feed()
 	for c.acked() < seq {
 		c.wait(ev)
+	}
+
+	if c.cfg.Acknowledged != nil {
+		c.cfg.Acknowledged(Position{c.epoch, seq})
 	}
 }
 

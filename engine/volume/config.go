@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 )
 
 // Sizes in bytes.
@@ -26,10 +27,13 @@ type Config struct {
 	// Standby is, of Attach, the process in another zone to which everything
 	// goes that Volume has acknowledged. Empty: one zone only.
 	Standby string
-	// StandbyVolume is, of Attach, the server behind Standby. Set it if another writer
-	// may attach that server alone: its log then wins over Volume's, and it is dialled
-	// directly while Standby is down.
+	// StandbyVolume is, of Attach, the server behind Standby. It is dialled directly while Standby is down.
 	StandbyVolume string
+	// Register is, of Attach, the object store that records which zones are current.
+	// Without a Server, the writer always waits for both zones.
+	Register objects.Config
+	// Acknowledged, if set, is told of each position that the writer reports as durable. It must not block.
+	Acknowledged func(Position)
 	// Disks are, of Attach, the disks that are on the volume; all others are the
 	// machine's. Empty: all disks.
 	Disks []string
@@ -41,8 +45,8 @@ type Config struct {
 	// Journal is how many bytes of changes a server writes to its journal before
 	// it syncs the files and begins a new one. Default 16 MiB.
 	Journal int
-	// History is how many bytes of changes a server keeps in memory for a mirror
-	// that was away: one that lacks more is copied whole. Default 4 MiB.
+	// History is how many bytes of changes a server keeps in memory for a mirror, and a
+	// writer for a zone, that was away: one that lacks more is copied whole. Default 4 MiB.
 	History int
 
 	// Cache is how many bytes of files the machine keeps that are not dirty.
@@ -66,6 +70,9 @@ type Config struct {
 	// Silence is how long a side hears nothing before it gives a connection up.
 	// Default four heartbeats.
 	Silence time.Duration
+	// Degrade is how long the other zone may make no progress before a writer
+	// continues without it. Default Silence.
+	Degrade time.Duration
 }
 
 func (c Config) withDefaults() Config {
@@ -99,5 +106,6 @@ func (c Config) withDefaults() Config {
 	span(&c.Retry, 2*time.Millisecond)
 	span(&c.Heartbeat, 50*time.Millisecond)
 	span(&c.Silence, 4*c.Heartbeat)
+	span(&c.Degrade, c.Silence)
 	return c
 }

@@ -27,6 +27,7 @@ func (s *server) runMirror() {
 		}
 		if err == nil {
 			s.m.Mark("volume.behind-mirror")
+			s.copying = true
 			err = s.follow(s.cfg.Mirror)
 		}
 		if err != nil {
@@ -59,10 +60,10 @@ func (s *server) obey(l *link, source string) {
 
 // follow makes this copy equal to another server's: by the entries that it
 // lacks, or if those are not known there any more, or do not fit, by all files.
+// The caller has set copying.
 func (s *server) follow(source string) error {
-	s.copying = true
 	err := s.pull(source)
-	s.copying = false
+	s.copying, s.pulling = false, nil
 	s.settled.Broadcast()
 	return err
 }
@@ -79,6 +80,8 @@ func (s *server) pull(source string) error {
 		return err
 	}
 	defer l.Close()
+	s.pulling = l
+	s.settled.Broadcast()
 	l.send(&message{kind: msgPull, at: s.log.end()})
 	var in *incoming
 	for {
@@ -87,6 +90,9 @@ func (s *server) pull(source string) error {
 			return err
 		}
 		switch {
+		case m.kind == msgCopy && m.at.less(s.log.end()):
+			// Rule V10. The source may have lost its disk since it was chosen, or the order may be an old writer's.
+			err = fmt.Errorf("volume: the log of %s ends at %v, before this one at %v", source, m.at, s.log.end())
 		case m.kind == msgCopy && in == nil:
 			in, err = s.begin(&m)
 		case m.kind == msgBlock && in != nil:
@@ -183,7 +189,13 @@ func (s *server) install(in *incoming) error {
 
 // give answers msgPull.
 func (s *server) give(l *link, from point) {
-	if !s.log.has(from) {
+	// An empty server gets all files at once. With only the first entries, it could be taken for a complete copy.
+	if end := s.log.end(); !s.log.has(from) || from == (point{}) && end != from {
+		// Files that lag behind the log could lack entries that the follower has acknowledged.
+		for s.log.at(s.applied).less(end) {
+			s.settled.Wait()
+		}
+
 		s.applying.Lock()
 		from = s.log.at(s.applied)
 		err := s.giveFiles(l, from)

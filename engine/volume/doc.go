@@ -22,16 +22,20 @@
 // Steps 1, 3 and 5 are sequential, and all four copies must answer: a 4/4 quorum.
 // Mirror, Standby and the standby's mirror can each be left out.
 //
+// A zone is current if it has every acknowledged entry, and otherwise stale. A register outside
+// both zones says which are current (Config.Register). A writer may attach in either zone.
+//
 // # Tolerates
 //
 // kill and power-off of any of its machines, cuts of any link, at any time and
-// together; and the loss of one server's disk, if it has a mirror. While any
-// copy is away, nothing is acknowledged.
+// together; and the loss of one server's disk, if it has a mirror. While a copy
+// in the writer's zone is away, nothing is acknowledged. While one in the other
+// zone is, writes pause for Config.Degrade, and then continue with two copies.
 //
 // # Rules
 //
 //	V1  An entry is acknowledged once it is durable on every copy behind the one
-//	    that says so. What was acknowledged is on all copies.
+//	    that says so. What was acknowledged is on all copies of every current zone.
 //	V2  Entries are numbered without a gap, and each names the epoch of the one
 //	    before: two logs that share a point are equal up to there (Raft's log
 //	    matching).
@@ -43,19 +47,19 @@
 //	    is to be, not what is to change: repeating them in order on files that
 //	    are further gives the same files.
 //	V5  A server answers a new writer once its mirror has all that it has.
-//	V6  A writer begins when both chains are equal. The one whose log ends later
-//	    is right: both have all that was acknowledged, and what was not must not
-//	    be seen by one boot and gone for the next.
-//	V7  A writer begins with an entry that has a new epoch, higher than any and
-//	    its own. No server takes entries of an older one from then on, and since
-//	    a writer needs all copies, one that was superseded acknowledges nothing
-//	    any more: it exits.
-//
-// # Failover
-//
-// A writer in zone b attaches the volume there, alone or with a new standby, and
-// recovers: all that was acknowledged is in that volume. When zone a is back its
-// volume follows the one in zone b, whose log ends later (V6).
+//	V6  A writer attaches only in a current zone. It begins at the end of that zone's
+//	    log, or of the other's if that is current, answers, and ends later. The
+//	    other zone then gets the same log, unless it is declared stale.
+//	V7  A writer reserves a new epoch in the register, and begins with an entry that
+//	    has it. No server takes entries of an older epoch from then on. An older
+//	    writer needs that zone, and can no longer change the register, so it
+//	    acknowledges nothing new: it exits.
+//	V8  A writer stops waiting for the other zone only after the register says that
+//	    its own zone alone is current. Of two writers, only the newer can record that.
+//	V9  A stale zone catches up while writes go on. The writer then waits for both
+//	    zones again, and records both as current once they have all acknowledged entries.
+//	V10 A server never replaces its log with one that ends earlier, whoever orders it.
+//	    A later log has every entry that was acknowledged of an earlier one.
 //
 // # Not promised
 //
@@ -64,8 +68,10 @@
 //     files what a power-off is. Storage local tolerates both.
 //   - That a superseded writer's reads are fresh: it learns of its end when it
 //     next needs the volume.
-//   - Going on without a copy that is away. RDS does after a while, and then has
-//     fewer copies than it says.
+//   - Writes while the only current zone is away. Nor attaching, or continuing in
+//     one zone, while the register is unreachable.
+//   - Reads from the volume while its server sends all files to a zone that rejoins.
+//     There is no map of changed blocks.
 //   - Protection from bits that rot on a server's disk.
 //   - What EBS does inside. Here a write is one synced write to a journal on each
 //     server, and files follow in the background; a volume's IOPS and latency are
@@ -87,10 +93,11 @@
 //
 // # Design decisions
 //
-//   - Mirrored failover keeps zone b in every write set. Letting either zone continue alone
-//     would need agreement on which one is current.
+//   - The register is an object, as for quorum storage. The monitors of package cluster
+//     cannot hold it, because they keep no log and may lose their disks.
+//   - AWS does not publish how Multi-AZ fences a zone, or its timeouts. V7 to V9 are this package's own.
 //
 // Reading route: entry.go, tail.go, message.go; server.go, journal.go, state.go,
-// recover.go, files.go; feeder.go, copy.go, standby.go; attach.go, client.go,
-// cache.go, disk.go.
+// recover.go, files.go; feeder.go, copy.go, standby.go; attach.go, client.go, open.go,
+// register.go, zones.go, cache.go, disk.go.
 package volume

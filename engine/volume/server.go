@@ -27,6 +27,7 @@ type server struct {
 	writer  *link  // the last caller that said hello; nil: gone
 	ready   bool   // it is known who has more, this server or its mirror
 	copying bool   // another server's log is taken in
+	pulling *line  // over this connection, once there is one
 
 	arrived  *host.Cond  // for the journal: the log has grown
 	synced   *host.Cond  // for the files: the journal has
@@ -117,6 +118,7 @@ func (s *server) receive(l *link, m *message) error {
 			return fmt.Errorf("volume: orders from who is not the writer any more")
 		}
 		source := string(m.body)
+		s.copying = true
 		s.m.Go("follow", func() { s.obey(l, source) })
 	case msgPull:
 		at := m.at
@@ -142,6 +144,9 @@ func (s *server) hello(l *link) {
 	for !s.ready || s.copying || s.acked() < s.log.end().seq {
 		if l.Over {
 			return
+		}
+		if s.ready && s.pulling != nil {
+			s.pulling.End() // an earlier caller has ordered that copy, and its source may hang for good
 		}
 		s.settled.Wait()
 	}

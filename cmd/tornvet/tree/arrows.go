@@ -168,7 +168,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "engine/volume",
-		may:  below("engine"), never: oshost,
+		may:  below("engine", "engine/objects"), never: oshost,
 		why: "a volume is a disk at the end of a wire: it knows no files of anybody's",
 	},
 	{

@@ -1,6 +1,7 @@
 package mirrored
 
 import (
+	"slices"
 	"time"
 
 	"tornpage/engine"
@@ -20,52 +21,59 @@ func readFailover(v *scenario.Values) bool {
 	return v.Config("mirrored.failover", "promote the standby when the writer or its zone fails; enables the cluster settings").Bool(false)
 }
 
-// pair runs both instances under a lease. The first writes to both zones and the
-// standby to its own. Zone b is thus in every write set: it has every acknowledged
-// commit, and attaching it fences the other instance.
+// pair runs both instances under a lease. Each attaches the volume in its own zone, and mirrors it to the other.
 type pair struct {
 	env     *scenario.Env
 	members *ha.Cluster
-	epoch   uint64 // of the newest attachment
-	// oneZoneUntil is when the standby was last fenced, or Never while it writes.
-	oneZoneUntil time.Duration
+	volume  volume.Config
+	check   *zoneChecker
 }
 
-func addFailover(env *scenario.Env, t *scenario.Topology) {
-	p := &pair{env: env, members: ha.New(env, scenario.WriterName, standbyName)}
+func addFailover(env *scenario.Env, t *scenario.Topology, cfg volume.Config, check *zoneChecker) {
+	p := &pair{env: env, members: ha.New(env, scenario.WriterName, standbyName), volume: cfg, check: check}
 	for i, n := range t.Nodes {
 		p.members.Dependencies = append(p.members.Dependencies, n.Name)
 		if n.Name == scenario.WriterName || n.Name == standbyName {
 			t.Nodes[i].Boot = p.boot
 		}
 	}
-	t.WAL.Required = p.requiredCopies
 	t.ExpectedExits = append(t.ExpectedExits, volume.ErrTakenOver)
 
-	// The standby needs nothing in the first zone.
-	firstZone := []string{scenario.WriterName, volumeName, mirrorName}
-	t.Availability = faults.Availability{{Servers: firstZone, Of: faults.Stopped | faults.Paused | faults.HungDisk, AtOnce: len(firstZone)}}
+	t.Availability = faults.Availability{{Servers: slices.Concat(zoneA.servers(), zoneB.servers()),
+		Of: zoneOutage, Holds: p.hasCurrentZone, Repair: cfg.Degrade}}
 	p.members.AddTo(t)
 }
 
-func (p *pair) boot(m host.Machine) {
-	cfg, standby := volumeConfig(p.env), m.Name() == standbyName
-	if standby {
-		cfg.Volume = farVolumeName
-		m.Go("relay", func() { volume.RunStandby(m, cfg) })
-	} else {
-		cfg.Volume, cfg.Standby, cfg.StandbyVolume = volumeName, standbyName, farVolumeName
-	}
-	server := restartingMachine{p.env.Server(m), p.env}
-	var disks volume.Attachment
-	disks = volume.NewAttachment(scenario.OnMark(server, func(mark string) {
-		if mark == "volume.attached" {
-			p.attached(disks.Epoch(), standby)
+const zoneOutage = faults.Stopped | faults.Paused | faults.HungDisk
+
+// hasCurrentZone reports whether one zone is free of outages, is current, and is not about to be declared stale.
+func (p *pair) hasCurrentZone(impaired faults.Impaired) bool {
+	return slices.ContainsFunc(zones, func(z zone) bool {
+		if impaired.Count(zoneOutage, z.servers()...) > 0 {
+			return false
 		}
-	}), cfg)
+		if p.check == nil || p.check.reservedBy == "" || p.check.reservedBy == z.instance {
+			return true
+		}
+
+		// The other zone's writer may have just given up on this one, and not have reached the register yet.
+		since := p.env.World.Now() - 2*p.volume.Degrade - 4*p.volume.Heartbeat
+		wasFaulty := func(server string) bool { return timing.FaultySince(p.env, server, since) }
+		return isCurrent(p.check.stored, z) && !slices.ContainsFunc(append(z.servers(), metadataName), wasFaulty)
+	})
+}
+
+func (p *pair) boot(m host.Machine) {
+	cfg := attachedIn(zoneA, p.volume)
+	if m.Name() == standbyName {
+		cfg = attachedIn(zoneB, p.volume)
+		m.Go("relay", func() { volume.RunStandby(m, cfg) })
+	}
+
+	server := restartingMachine{p.env.Server(m), p.env}
+	disks := volume.NewAttachment(server, cfg)
 	member := p.members.Join(server)
-	// Replacing the standby cannot cure a stall: the other instance needs zone b too.
-	member.AwaitPromotion(func() bool { return !standby && p.stalled(disks) })
+	member.AwaitPromotion(func() bool { return p.stalled(disks) })
 	p.env.Writer(attachedMachine{m, disks}, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
 		guard := func(eng *compute.Engine) db.Backend { return p.members.Checked(m.Name(), member.Guard(eng)) }
 		return leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), guard, disks}
@@ -79,24 +87,6 @@ func (p *pair) stalled(disks volume.Attachment) bool {
 		p.members.OverloadedAt = p.env.Recorder.Now()
 	}
 	return stalled
-}
-
-func (p *pair) attached(epoch uint64, standby bool) {
-	if epoch < p.epoch {
-		return
-	}
-	if p.epoch = epoch; standby {
-		p.oneZoneUntil = faults.Never
-	} else {
-		p.oneZoneUntil = min(p.oneZoneUntil, p.env.Recorder.Now())
-	}
-}
-
-func (p *pair) requiredCopies(appended time.Duration) int {
-	if appended <= p.oneZoneUntil {
-		return 2
-	}
-	return 4
 }
 
 // leasedStorage is local storage on a volume that another instance may take over.

@@ -1,6 +1,12 @@
 // Package mirrored is the design of engine/local on a network volume: a server
 // and its mirror in the writer's zone, and the same behind a standby in another.
 //
+// # One zone alone
+//
+// If the other zone makes no progress for mirrored.degrade, the writer declares it stale and continues with
+// two copies. The object store metadata, in the zone control, records that. A stale zone rejoins by itself.
+// The check "zones" verifies that every current zone has every acknowledged write.
+//
 // # Automatic failover
 //
 // mirrored.failover=on adds the monitors and leases of package cluster, so this design and the design
@@ -8,15 +14,12 @@
 // writer, and runs crash recovery with a cold cache. A demoted writer restarts, so even a planned
 // switchover breaks its connections.
 //
-//   - If the writer or zone a fails, or zone a's volume stalls for cluster.opening, the standby is
-//     promoted and writes two copies.
-//   - After "switchover db", or if the promoted standby fails, zone a is resynchronized within
-//     cluster.opening, and db writes four copies again.
+//   - If the writer or its zone fails, or its volume stalls for cluster.opening, the other instance is
+//     promoted. It mirrors back to the first zone as soon as that answers.
+//   - An instance in a stale zone cannot attach, and loses its place after cluster.opening.
 //   - If the idle standby is down, the writer sends to zone b's volume directly.
-//   - If zone b's volume fails, commits stop until it returns.
 //
-// Unlike in RDS, a promoted standby does not mirror back to zone a. Zone a cannot take over again while
-// a deposed standby still writes to zone b, so the new writer restarts until that standby has stopped.
+// The other zone cannot take over while a deposed writer still writes, so the new one restarts until that has stopped.
 package mirrored
 
 import (
@@ -26,14 +29,17 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 	"tornpage/engine/page"
 	"tornpage/engine/volume"
 	"tornpage/experiments/design/internal/diskcheck"
 	"tornpage/experiments/design/internal/ha"
+	"tornpage/experiments/design/internal/timing"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
+	"tornpage/sim"
 )
 
 // The processes besides the writer, and the disk of each volume server.
@@ -43,17 +49,37 @@ const (
 	standbyName   = "standby"
 	farVolumeName = "vol2"
 	farMirrorName = "mir2"
+	metadataName  = "metadata" // the object store that has the register
 	volumeDisk    = "volume"
+	metadataDisk  = "objects"
 )
+
+// zone names the processes of an availability zone.
+type zone struct{ name, instance, volume, mirror string }
+
+func (z zone) servers() []string { return []string{z.instance, z.volume, z.mirror} }
+
+var (
+	zoneA = zone{"a", scenario.WriterName, volumeName, mirrorName}
+	zoneB = zone{"b", standbyName, farVolumeName, farMirrorName}
+	zones = []zone{zoneA, zoneB}
+)
+
+const degradeKey = "mirrored.degrade"
+
+func readDegrade(v *scenario.Values) time.Duration {
+	return v.Config(degradeKey, "how long commits wait for a silent zone before they continue in the writer's zone alone").
+		NetworkTimeout().Draw("20ms", "50ms", "200ms").Measured("1s").Runtime().Duration(200*time.Millisecond, time.Millisecond, 24*time.Hour)
+}
 
 // Design returns the design.
 func Design() scenario.Design {
 	return scenario.Design{
 		Name: "mirrored", About: "one writer on a mirrored network volume that is copied to a second zone (RDS Multi-AZ)",
-		Checks: []scenario.Check{ha.LeaseCheck},
+		Checks: []scenario.Check{zonesCheck, ha.LeaseCheck},
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.LocalSettings(), scenario.Common("cores.storage"),
-			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
+			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readDegrade), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
 		ReadSettings: func(v *scenario.Values) any { return ha.ReadConfig(v) },
 		Faults:       targets, Build: build,
 		Variants:   [][]faults.KV{{{Key: "mirrored.failover", Value: "on"}}},
@@ -67,25 +93,25 @@ func Design() scenario.Design {
 }
 
 func build(env *scenario.Env) (scenario.Topology, error) {
-	server := func(name, zone, mirror string) scenario.Node {
-		cfg := volumeConfig(env)
-		cfg.Disk, cfg.Mirror = volumeDisk, mirror
-		return env.StorageNode(name, zone, func(m host.Machine) { volume.Run(env.Server(m), cfg) }, volumeDisk)
+	cfg, check := volumeConfig(env), newZoneChecker(env)
+	t := scenario.Topology{
+		WAL:           &scenario.WALCopies{Disk: volumeDisk, Required: check.requiredCopies},
+		ExpectedExits: []error{}, FaultExits: []error{volume.ErrContended}, DataCopies: 4,
 	}
-	far := volumeConfig(env)
-	far.Volume = farVolumeName
-	copies := &scenario.WALCopies{Disk: volumeDisk, Required: func(time.Duration) int {
-		if bothZones(env, env.World.Boots(scenario.WriterName)) {
-			return 4
-		}
-		return 2
-	}}
-	t := scenario.Topology{WAL: copies, ExpectedExits: []error{}, FaultExits: []error{volume.ErrContended}, Nodes: []scenario.Node{
-		env.ComputeNode(scenario.WriterName, "a", func(m host.Machine) { bootWriter(env, m) }),
-		server(mirrorName, "a", ""), server(volumeName, "a", mirrorName),
-		server(farMirrorName, "b", ""), server(farVolumeName, "b", farMirrorName),
-		env.ComputeNode(standbyName, "b", func(m host.Machine) { volume.RunStandby(m, far) }),
-	}}
+	if check != nil {
+		cfg.Acknowledged, t.LaggingCopy = check.checkAcknowledged, check.staleZone
+		check.AddTo(&t)
+	}
+
+	metadata := env.StorageNode(metadataName, "control", func(m host.Machine) { objects.Run(check.watchRegister(m, cfg.Register), cfg.Register) })
+	metadata.Disks = []sim.Disk{{Name: metadataDisk}} // the plan's settings describe the volume's disks
+	t.Nodes = slices.Concat(
+		[]scenario.Node{env.ComputeNode(scenario.WriterName, zoneA.name, func(m host.Machine) {
+			localdesign.Boot(env, attachedMachine{m, volume.Attach(env.Server(m), attachedIn(zoneA, cfg))})
+		})},
+		volumeServers(env, zoneA, cfg, check), volumeServers(env, zoneB, cfg, check),
+		[]scenario.Node{env.ComputeNode(standbyName, zoneB.name, func(m host.Machine) { volume.RunStandby(m, attachedIn(zoneB, cfg)) }), metadata})
+
 	t.Guarantees = protection.Guarantees(env)
 	if t.Guarantees.Has(scenario.DurableAfterCrash) {
 		t.Guarantees |= scenario.DurableAfterDiskLoss
@@ -95,16 +121,47 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		{Role: "zone a volume server", Nodes: []string{volumeName, mirrorName}, Needed: 1, Copies: 2},
 	}
 	if readFailover(env.Values) {
-		addFailover(env, &t)
+		addFailover(env, &t, cfg, check)
+	} else {
+		// A zone that is slow but makes progress stays current, and slows every commit.
+		t.Availability = faults.Availability{{Servers: zoneB.servers(), Of: faults.AnyImpairment &^ (faults.SlowDisk | faults.LateSyncs), AtOnce: 3, Repair: cfg.Degrade}}
 	}
 	diskcheck.Add(env, &t)
 	return t, nil
 }
 
+// volumeServers returns the mirror and the volume server of a zone.
+func volumeServers(env *scenario.Env, z zone, cfg volume.Config, check *zoneChecker) []scenario.Node {
+	cfg.Disk = volumeDisk
+	mirrored := cfg
+	mirrored.Mirror = z.mirror
+
+	return []scenario.Node{
+		env.StorageNode(z.mirror, z.name, func(m host.Machine) { volume.Run(env.Server(m), cfg) }, volumeDisk),
+		env.StorageNode(z.volume, z.name, func(m host.Machine) { volume.Run(check.watchServer(env.Server(m), z, cfg.ListenPort()), mirrored) }, volumeDisk),
+	}
+}
+
+// attachedIn returns the configuration of a zone's instance. Only the standby relays writes.
+func attachedIn(z zone, cfg volume.Config) volume.Config {
+	cfg.Volume, cfg.Standby = z.volume, zoneA.volume
+	if z == zoneA {
+		cfg.Standby, cfg.StandbyVolume = zoneB.instance, zoneB.volume
+	}
+	return cfg
+}
+
 // volumeConfig fits the volume to the plan's disks and network.
 func volumeConfig(env *scenario.Env) volume.Config {
 	cfg := volumeSizes(env)
-	cfg.Heartbeat = env.Hardware.Heartbeat()
+	cfg.Heartbeat, cfg.Degrade = env.Hardware.Heartbeat(), readDegrade(env.Values)
+	if !env.Values.Given(degradeKey) {
+		cfg.Degrade = max(cfg.Degrade, 4*cfg.Heartbeat)
+	}
+
+	cfg.Register.Server = metadataName
+	timing.FitObjectTimeout(env, &cfg.Register)
+
 	if env.Settings.Disk.Sector >= page.Size { // the setting promises that no layer splits a page
 		cfg.BlockSize = page.Size
 	}
@@ -143,29 +200,16 @@ type attachedMachine struct {
 
 func (m attachedMachine) Disk(name string) host.Disk { return m.disks.Disk(name) }
 
-// bootWriter runs the writer. Outside measured runs every second boot is a
-// failover: it attaches only the other zone's volume, which must hold every
-// acknowledged write. The next boot attaches both, and the first must catch up.
-func bootWriter(env *scenario.Env, m host.Machine) {
-	cfg := volumeConfig(env)
-	cfg.Volume = farVolumeName
-	if bothZones(env, m.Boot()) {
-		cfg.Volume, cfg.Standby = volumeName, standbyName
-	}
-	localdesign.Boot(env, attachedMachine{m, volume.Attach(env.Server(m), cfg)})
-}
-
-func bothZones(env *scenario.Env, boot uint64) bool {
-	return boot%2 == 1 || env.Mode&(scenario.Measured|scenario.Served) != 0
-}
-
 func targets(uses scenario.Features) scenario.Faults {
 	f := localdesign.Faults("mirrored", uses)
 	f.Profile = f.Profile.With(searchProfile())
 	f.Layouts, f.Extend = []faults.Dim{faults.Vary("mirrored.failover", "off", "on"), ha.Layout()}, extendFaults
 	f.Budget.Claims = append(f.Budget.Claims, faults.Claim{Kinds: []faults.Kind{faults.KindLose}, AtOnce: 1})
 	f.Target(scenario.WriterName)
+	f.Budget.Reliable = append(f.Budget.Reliable, scenario.MachineOf(metadataName)+"/"+metadataDisk)
+	f.Config = append(f.Config, scenario.Dims(scenario.Declare(readDegrade))...)
 	f.Target(standbyName)
+	f.Target(metadataName)
 	f.TargetClients()
 	f.Zones, f.Markers = []string{"a", "b", "c"}, []string{scenario.WriterName}
 	for _, name := range []string{volumeName, mirrorName, farVolumeName, farMirrorName} {
@@ -179,6 +223,7 @@ func targets(uses scenario.Features) scenario.Faults {
 	f.RequiredMarks = append(f.RequiredMarks,
 		"volume.attached", "volume.behind-mirror", "volume.chains-differ", "volume.checkpointed", "volume.copied",
 		"volume.mirror-replaced", "volume.reconnecting", "volume.recovered", "volume.synced", "volume.too-dirty",
+		"volume.degraded", "volume.rejoined",
 	)
 	return f
 }

@@ -13,11 +13,12 @@ func searchProfile() faults.Profile {
 	return faults.Profile{
 		Latency: 2 * time.Millisecond,
 		Roles: []faults.Role{
-			{Hosts: []string{"db"}, Leader: true, Marks: []string{"volume.attached", "volume.chains-differ", "volume.too-dirty"}},
+			{Hosts: []string{"db"}, Leader: true, Marks: []string{"volume.attached", "volume.chains-differ", "volume.too-dirty", "volume.degraded", "volume.rejoined"}},
 			{Hosts: []string{"vol", "mir", "vol2", "mir2"}, WriteQuorum: 4, Marks: []string{"volume."}},
+			{Hosts: []string{metadataName}},
 		},
-		Timeouts:    []faults.Timeout{{Default: 50 * time.Millisecond}}, // heartbeat
-		Transitions: []string{"volume.attached", "volume.chains-differ", "volume.copied", "volume.recovered", "volume.mirror-replaced"},
+		Timeouts:    []faults.Timeout{{Setting: degradeKey}, {Default: 50 * time.Millisecond}}, // the latter is the heartbeat
+		Transitions: []string{"volume.attached", "volume.chains-differ", "volume.copied", "volume.recovered", "volume.mirror-replaced", "volume.degraded", "volume.rejoined"},
 	}
 }
 

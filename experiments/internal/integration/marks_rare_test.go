@@ -154,6 +154,6 @@ func rareQuorumMarks() map[string]string {
 		"standby.copy-interrupted":  standbys,
 		"standby.log-gone":          standbys,
 		"standby.page-made":         standbys,
-		"volume.fenced":             "a second writer on one volume, which mirrored/* has not",
+		"volume.fenced":             "a second writer on one volume, which needs mirrored.failover=on",
 	}
 }

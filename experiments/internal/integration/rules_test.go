@@ -17,7 +17,7 @@ import (
 
 // ruledPackages are the folders under engine whose numbered rules need a check.
 var ruledPackages = []string{
-	"quorum", "cluster", "lake", "ndb", "volume/lazy", "querycache",
+	"quorum", "cluster", "lake", "ndb", "volume", "querycache",
 	"local", "standby", "replica", "compute", "txn", "heap", "btree", "table", "vacuum", "buffer", "pager", "wal",
 }
 

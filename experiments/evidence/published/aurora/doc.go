@@ -10,7 +10,7 @@
 // Aurora is a second experiment on the same parts. It scales down the published
 // benchmarks of Aurora PostgreSQL and gives each figure a value to compare with.
 //
-// A mirrored volume here waits for a lost copy; it never continues with fewer.
+// A mirrored volume continues in one zone after mirrored.degrade.
 //
 // This package is not supported API and may change in any release.
 //
