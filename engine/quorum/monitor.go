@@ -67,6 +67,7 @@ func (mon *Monitor) Run(m host.Machine) {
 	for ; ; cfg.Turn++ {
 		w := mon.NewWriter(m, cfg)
 		w.register, w.failedFills = store, failedFills
+		failedBefore, patience := countFailed(failedFills), mon.patience
 		w.keepProbing()
 		err := mon.watch(w)
 		if err == nil {
@@ -81,7 +82,20 @@ func (mon *Monitor) Run(m host.Machine) {
 
 		// With a slow register, two monitors would each take the other for dead, and fence it, for ever.
 		mon.backoff = min(2*mon.backoff+cfg.Rebuild, maxBackoff)
+
+		// A spare's first failure says nothing about the register or the other disks, and the next spare may do.
+		if countFailed(failedFills) > failedBefore {
+			mon.patience, mon.backoff = patience, 0
+		}
 	}
+}
+
+// countFailed returns how many nodes have failed to be filled at least once.
+func countFailed(failedFills []int) (nodes int) {
+	for _, failures := range failedFills {
+		nodes += min(failures, 1)
+	}
+	return nodes
 }
 
 // watch blocks until the volume needs a repair that this monitor can make.
