@@ -344,8 +344,11 @@ func TestAnswerInFlightIsShown(t *testing.T) {
 func TestLossOfASyncedCommitNamesItsCopies(t *testing.T) {
 	const fsyncPlan = header + "local/register clients=1 keys=4 writes=100 think=20ms\nseed 2\n" +
 		"at 50ms disk db-m/wal lost-sync\nat 200ms for 10ms power-off db-m\nat 300ms quiet\n"
+	const lostVolumePlan = header + "mirrored/register clients=2 keys=8 writes=100 think=10ms\nconfig disk.sync=2ms\nseed 2\n" +
+		"after 1 volume.chains-differ for 5ms zone a down\n" +
+		"after 1 volume.chains-differ disk vol-m/volume lose\nafter 1 volume.chains-differ disk mir-m/volume lose\n"
 	for reason, verdict := range map[string]inspect.Scene{
-		"confirmed only on vol.": cutAt(t, "mirrored", "", "flush")[0],
+		"confirmed only on vol.": follow(t, lostVolumePlan, 120*time.Millisecond, "flush").Life.Scenes[0],
 		"confirmed only on db.":  follow(t, fsyncPlan, 120*time.Millisecond, "answer").Life.Scenes[0],
 	} {
 		require.Equal(t, "lost", verdict.Kind)

@@ -99,7 +99,7 @@ func rankOf(name string) int {
 }
 
 var allChecks = slices.Concat(rankedChecks, otherChecks, designChecks(
-	"checkpoints", "quorums", "segments", "copies", "backup", "restored pages", "promotion", "wal-held",
+	"checkpoints", "quorums", "segments", "copies", "backup", "restored pages", "promotion", "wal-held", "zones",
 	"elections", "log-matching", "wal-copies", "cluster-map", "branches", "retention", "chains",
 	"partition", "epochs", "replicas", "failover", "volume", "chunk-map", "revoked", "store",
 ))

@@ -49,7 +49,7 @@ func TestStallNamesAnEndlessFault(t *testing.T) {
 
 // The cut never ends, so the report must not count the time from the end of the faults.
 func TestLaggingNodeBehindAnEndlessCut(t *testing.T) {
-	s := tell(t, "tornpage plan 1\nscenario quorum/register ops=10\nconfig quorum.spares=0\nseed 1\nat 100ms cut s1 -> db\n")
+	s := tell(t, "tornpage plan 1\nscenario quorum/register ops=10\nconfig quorum.spares=0 quorum.rebuild=0s\nseed 1\nat 100ms cut s1 -> db\n")
 	assert.Regexp(t, `s1, .* still lacks the commit at \S+ after 10s to catch up`, timeline(s))
 }
 
@@ -67,7 +67,7 @@ func TestTimelineOfAStall(t *testing.T) {
 }
 
 func TestFinalPowerCutIsOneStep(t *testing.T) {
-	plan := "tornpage plan 1\nscenario quorum/register clients=2 ops=30 think=4ms\nseed 1\n"
+	plan := "tornpage plan 1\nscenario quorum/register clients=2 ops=30 think=4ms\nconfig quorum.spares=0 quorum.rebuild=0s\nseed 1\n"
 	for node := 1; node <= 6; node++ {
 		plan += fmt.Sprintf("at 1ms disk s%d-m/hotlog lost-sync\n", node)
 	}
