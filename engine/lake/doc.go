@@ -52,6 +52,9 @@
 //	L11 A read waits for the page's last-written LSN. A branch sees its ancestors as of
 //	    its branch point.
 //	L12 With an image threshold of K, a read replays fewer than 2K deltas.
+//	L13 A shard receives the records that change its pages or no page, and shard 0 also
+//	    transaction ends. Of any other record it gets only a stub, with the pages that the
+//	    record initializes and, for shard 0, its transaction. An empty stub is left out.
 //
 // # Memory
 //
@@ -86,7 +89,9 @@
 //     commits wait until a majority of the new set has caught up.
 //   - Local layer files are an unsynced cache. There is no disk-consistent LSN, and a
 //     restarted pageserver is cold.
-//   - Every shard receives all WAL. Network traffic grows with the shard count.
+//   - Every shard tracks the sizes of all relations, where in Neon only shard 0 does. A
+//     shard needs them to hide its pages after a truncation.
+//   - A safekeeper decodes the WAL anew for each shard. A single shard gets it undecoded.
 //   - Redo runs inside the pageserver. Long chains cost less than with a separate redo
 //     process.
 //   - An image layer covers a shard's whole timeline. It waits until the deltas above the

@@ -16,14 +16,17 @@ type (
 	Frame   = rpc.Frame
 	Request = rpc.Request
 
-	VoteRequest      = proto.Vote
-	VoteReply        = proto.VoteReply
-	ElectedRequest   = proto.Elected
-	AppendRequest    = proto.Append
-	ReadWALRequest   = proto.ReadWAL
-	WALReply         = proto.WALReply
-	HeartbeatRequest = proto.Heartbeat
-	HeartbeatReply   = proto.HeartbeatReply
+	VoteRequest         = proto.Vote
+	VoteReply           = proto.VoteReply
+	ElectedRequest      = proto.Elected
+	AppendRequest       = proto.Append
+	ReadWALRequest      = proto.ReadWAL
+	WALReply            = proto.WALReply
+	ReadShardWALRequest = proto.ReadShardWAL
+	ShardWAL            = proto.ShardWAL
+	WALPart             = proto.WALPart
+	HeartbeatRequest    = proto.Heartbeat
+	HeartbeatReply      = proto.HeartbeatReply
 
 	ClusterMap    = proto.ClusterMap
 	MapTimeline   = proto.Timeline
@@ -46,7 +49,7 @@ func Decode(b []byte, v codec.Value) bool { return codec.Decode(b, v) == nil }
 func DecodeJournal(b []byte) JournalRecord { return safekeeper.DecodeRecord(b) }
 
 var methodNames = [256]string{
-	1: "vote", "elected", "append", "read-WAL", "recover", 32: "get-page", "get-size", "basebackup", "await-progress",
+	1: "vote", "elected", "append", "read-WAL", "recover", "read-shard-WAL", 32: "get-page", "get-size", "basebackup", "await-progress",
 	64: "get-map", "create-branch", "delete-branch", "move-shard", "move-safekeepers", "lease", "heartbeat",
 }
 
@@ -58,6 +61,8 @@ func DescribeRequest(f Frame) (text string, positions map[string]wal.LSN) {
 	} else if m := new(proto.GetPage); DecodeAs(f, m) {
 		text += fmt.Sprintf(" for %v at %v", m.Page, m.At.LSN)
 	} else if m := new(proto.ReadWAL); DecodeAs(f, m) {
+		positions = map[string]wal.LSN{"received": m.From}
+	} else if m := new(proto.ReadShardWAL); DecodeAs(f, m) {
 		positions = map[string]wal.LSN{"received": m.From}
 	}
 	return text, positions

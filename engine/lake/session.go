@@ -123,7 +123,7 @@ const latest = ^wal.LSN(0)
 
 // basebackup returns the newest state between two LSNs.
 func (s *session) basebackup(atLeast, atMost wal.LSN) (reply proto.BasebackupReply, err error) {
-	err = s.callShard(0, &proto.Basebackup{At: s.readPoint(0, atLeast, atMost)}, &reply)
+	err = s.callShard(proto.TransactionShard, &proto.Basebackup{At: s.readPoint(proto.TransactionShard, atLeast, atMost)}, &reply)
 	return reply, err
 }
 

@@ -47,13 +47,15 @@ type checker struct {
 	logs         map[lake.TimelineID]*observedLog
 	journals     map[string]*journalModel // by safekeeper
 	diskWaits    timing.DiskWaits         // of the safekeepers
+	record       wal.Record               // being routed
 	mapModel
 }
 
 // observedLog is what the events have shown of one timeline.
 type observedLog struct {
 	terms       []observedTerm
-	checksums   map[wal.LSN]uint32 // of committed records
+	checksums   map[wal.LSN]uint32       // of committed records
+	routed      map[wal.LSN]routedRecord // the same, with several shards
 	commitLSN   wal.LSN
 	commits     []timedLSN
 	safekeepers map[string]wal.LSN                // their commit LSNs
@@ -116,7 +118,7 @@ func (c *checker) failPage(check string, id lake.TimelineID, prefix string, foun
 func (c *checker) log(id lake.TimelineID) *observedLog {
 	if c.logs[id] == nil {
 		c.logs[id] = &observedLog{
-			checksums: map[wal.LSN]uint32{}, safekeepers: map[string]wal.LSN{}, leases: map[uint64]timedLSN{},
+			checksums: map[wal.LSN]uint32{}, routed: map[wal.LSN]routedRecord{}, safekeepers: map[string]wal.LSN{}, leases: map[uint64]timedLSN{},
 			replied: map[uint64]config.SafekeeperState{}, uploaded: make([]wal.LSN, max(1, c.cfg.Shards)),
 			reported: make([]wal.LSN, max(1, c.cfg.Shards)), consensusLog: newConsensusLog(),
 		}
@@ -176,6 +178,9 @@ func (c *checker) matchRecords(who string, id lake.TimelineID, lsn wal.LSN, reco
 			checksums[lsn] = sum
 			if id == lake.Main {
 				c.noteTransaction(lsn, records)
+			}
+			if c.cfg.Shards > 1 {
+				c.routeRecord(id, lsn, records[:length])
 			}
 		} else if first != sum {
 			c.fail(checkLogs, id, "%s committed a record with checksum %08x at %v, where one with %08x was committed before", who, sum, lsn, first)

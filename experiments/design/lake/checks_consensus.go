@@ -113,7 +113,15 @@ func (c *checker) safekeeperRequest(node string, f lake.Frame) func(reply []byte
 	if req := new(lake.ReadWALRequest); lake.DecodeAs(f, req) {
 		return func(b []byte) {
 			if reply := new(lake.WALReply); lake.Decode(b, reply) && len(reply.Records) > 0 {
-				c.walRead(node, req, reply.Records)
+				c.requireCommitted(node, req.Timeline, req.From+wal.LSN(len(reply.Records)))
+				c.matchRecords(node, req.Timeline, req.From, reply.Records)
+			}
+		}
+	}
+	if req := new(lake.ReadShardWALRequest); lake.DecodeAs(f, req) {
+		return func(b []byte) {
+			if reply := new(lake.ShardWAL); lake.Decode(b, reply) && reply.End != req.From {
+				c.shardWALRead(node, req, reply)
 			}
 		}
 	}
@@ -189,10 +197,9 @@ func (c *checker) requireQuorum(id lake.TimelineID, term uint64, end wal.LSN) {
 	c.fail(checkElections, id, "term %d committed up to %v, which no quorum of any membership has acknowledged in that term", term, end)
 }
 
-// walRead verifies that readers get committed WAL only (rule L5).
-func (c *checker) walRead(node string, req *lake.ReadWALRequest, records []byte) {
-	if end, committed := req.From+wal.LSN(len(records)), c.log(req.Timeline).commitLSN; end > committed {
-		c.fail(checkLogs, req.Timeline, "%s gave a reader WAL up to %v, but only %v is committed", node, end, committed)
+// requireCommitted verifies that readers get committed WAL only (rule L5).
+func (c *checker) requireCommitted(node string, id lake.TimelineID, end wal.LSN) {
+	if committed := c.log(id).commitLSN; end > committed {
+		c.fail(checkLogs, id, "%s gave a reader WAL up to %v, but only %v is committed", node, end, committed)
 	}
-	c.matchRecords(node, req.Timeline, req.From, records)
 }

@@ -40,7 +40,8 @@
 //
 //   - elections: Votes, leaders and commits have their quorums, and safekeepers report only
 //     synced state.
-//   - log-matching: Computes, safekeepers and readers agree on committed WAL.
+//   - log-matching: Computes, safekeepers and readers agree on committed WAL, and each shard
+//     receives exactly its part of it.
 //   - cluster-map: The controller publishes only stored maps, and changes safekeepers
 //     through a joint membership.
 //   - retention: No WAL, layer or archive segment is removed while a current owner, a lease,

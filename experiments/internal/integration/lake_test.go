@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -61,5 +62,38 @@ func BenchmarkLakeCommit(b *testing.B) {
 			}
 			b.ReportMetric(float64((testtier.CPUTime()-began).Microseconds())/float64(commits), "cpu-µs/commit")
 		})
+	}
+}
+
+// TestShardsShareTheWAL counts all bytes from safekeepers to pageservers, with their headers and stubs.
+func TestShardsShareTheWAL(t *testing.T) {
+	const tpcc = "tpcc tpcc.warehouses=2 tpcc.customers=100 tpcc.items=3000 warmup=50ms"
+	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
+	for _, c := range []struct {
+		workload, fpw string
+		most          float64
+	}{
+		{"tpcb keys=20000 warmup=50ms", "on", 1.5},
+		{"tpcb keys=20000 warmup=1s", "off", 1.5},
+		{tpcc, "on", 1.5},
+		{tpcc, "off", 1.5},
+
+		// Right after a vacuum, most updates also change the visibility map, and so go to two shards.
+		{"tpcb keys=20000 warmup=50ms", "off", 2},
+	} {
+		_, plan := parsePlan(t, "scenario lake/"+c.workload+" measure=on duration=150ms\nseed 1\n"+
+			"config lake.shards=4 lake.probe=0 fpw="+c.fpw+"\n")
+		m := bench.StatsOf(runGreen(t, plan, opt).Stats).Measurement
+
+		var received uint64
+		for _, link := range m.Traffic {
+			if strings.HasPrefix(link.From, "sk") && strings.HasPrefix(link.To, "ps") {
+				received += link.Bytes
+			}
+		}
+		share := float64(received) / float64(m.WALBytes)
+		t.Logf("%s fpw=%s: four shards received %.2f times the WAL", c.workload, c.fpw, share)
+		require.Greater(t, share, 0.9)
+		require.LessOrEqual(t, share, c.most)
 	}
 }

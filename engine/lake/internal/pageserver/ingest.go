@@ -31,7 +31,7 @@ type timeline struct {
 	uploadedLSN wal.LSN // covered by the uploaded index
 	imageTarget wal.LSN // a compute has asked for an image layer here or later
 	lastFlush   time.Duration
-	running     wal.Running         // at ingestedLSN
+	running     wal.Running         // at ingestedLSN; only proto.TransactionShard keeps it current
 	sizes       map[page.Rel]uint32 // at ingestedLSN, loaded on demand
 	pushdown    pushdown
 
@@ -90,16 +90,15 @@ func (t *timeline) runIngest() {
 	}
 	reader := walstream.Reader{Client: sh.client, Turn: sh.number}
 	for failures := 0; !t.stopped; {
-		records, err := reader.Read(sh.cluster.Timeline(t.id), t.ingestedLSN)
+		batch, err := reader.ReadShard(sh.cluster, sh.number, t.id, t.ingestedLSN)
 		if err != nil {
 			sh.m.Sleep(rpc.Backoff(failures, sh.cfg.Timeout))
 			failures++
 			continue
 		}
 		failures = 0
-		t.prefetch(records)
-		from := t.ingestedLSN
-		if len(records) > 0 && sh.retry(func() error { return t.ingest(records[t.ingestedLSN-from:]) }) == nil {
+		t.prefetch(&batch)
+		if batch.End > t.ingestedLSN && sh.retry(func() error { return t.ingestBatch(&batch) }) == nil {
 			sh.advanced.Broadcast()
 			if t.flushDue() {
 				sh.wakeMaintenance()
@@ -123,6 +122,52 @@ func (t *timeline) awaitMemory() {
 	}
 }
 
+// ingestBatch applies what the shard needs of a range of WAL. After an error, the next call continues at ingestedLSN.
+func (t *timeline) ingestBatch(batch *proto.ShardWAL) error {
+	for i := range batch.Parts {
+		var err error
+		switch part := &batch.Parts[i]; {
+		case part.End <= t.ingestedLSN: // an earlier call has applied it
+		case part.IsStub():
+			err = t.ingestStub(part)
+		default:
+			t.ingestedLSN = max(t.ingestedLSN, part.Start())
+			err = t.ingest(part.Records[t.ingestedLSN-part.Start():])
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	// Reads, flushes and backpressure wait for this LSN even if the WAL had nothing for this shard.
+	t.ingestedLSN = batch.End
+	return nil
+}
+
+// ingestStub applies what a record of other shards says of relation sizes and transactions.
+func (t *timeline) ingestStub(stub *proto.WALPart) error {
+	t.pages = t.pages[:0]
+	for _, id := range stub.Pages {
+		t.pages = append(t.pages, wal.PageRef{ID: id, Init: true})
+	}
+	if err := t.prepare(); err != nil {
+		return err
+	}
+
+	for _, id := range stub.Pages {
+		t.extendTo(id, stub.End)
+	}
+	if stub.XID != 0 {
+		nextXID := t.running.Next
+		t.running.Began(stub.XID)
+		t.storeNextXID(nextXID, stub.End)
+	}
+
+	t.openBytes += versionBytes
+	t.ingestedLSN = stub.End
+	return nil
+}
+
 // ingest applies records that begin at ingestedLSN. It blocks only between records.
 func (t *timeline) ingest(records []byte) error {
 	t.shard.m.Charge(host.WorkRecordBytes, (len(records)+63)/64)
@@ -140,17 +185,24 @@ func (t *timeline) ingest(records []byte) error {
 			return err
 		}
 		t.applyPages(rec.End, records[:len(records)-len(rest)])
-		nextXID := t.running.Next
-		if err := t.running.Note(rec); err != nil {
-			return corrupt(err)
+		if t.shard.number == proto.TransactionShard { // the others do not see every transaction end
+			nextXID := t.running.Next
+			if err := t.running.Note(rec); err != nil {
+				return corrupt(err)
+			}
+			t.storeNextXID(nextXID, rec.End)
 		}
-		if t.running.Next != nextXID {
-			t.open.Add(layer.NextXIDKey, layer.Number(rec.End, t.running.Next))
-		}
-		t.openBytes += int64(rec.End - t.ingestedLSN) // even if only other shards own its pages: versions alias the batch
+		t.openBytes += int64(rec.End - t.ingestedLSN) // even if it changes no page: versions alias the batch
 		t.ingestedLSN, records = rec.End, rest
 	}
 	return nil
+}
+
+// storeNextXID adds a version of the next XID if the record that ends at lsn has changed it.
+func (t *timeline) storeNextXID(before uint32, lsn wal.LSN) {
+	if t.running.Next != before {
+		t.open.Add(layer.NextXIDKey, layer.Number(lsn, t.running.Next))
+	}
 }
 
 func (sh *shard) owns(id page.ID) bool { return sh.cluster.ShardOf(id) == sh.number }
@@ -177,9 +229,7 @@ func (t *timeline) prepare() error {
 // shard tracks all relation sizes.
 func (t *timeline) applyPages(lsn wal.LSN, record []byte) {
 	for _, ref := range t.pages {
-		if ref.ID.Block >= t.sizes[ref.ID.Rel] {
-			t.setSize(ref.ID.Rel, lsn, ref.ID.Block+1)
-		}
+		t.extendTo(ref.ID, lsn)
 		if t.shard.owns(ref.ID) {
 			kind := layer.Delta
 			if ref.Init {
@@ -237,6 +287,13 @@ func (t *timeline) loadSize(rel page.Rel) error {
 		t.sizes[rel] = chain.Number()
 	}
 	return err
+}
+
+// extendTo makes a relation long enough for a page.
+func (t *timeline) extendTo(id page.ID, lsn wal.LSN) {
+	if id.Block >= t.sizes[id.Rel] {
+		t.setSize(id.Rel, lsn, id.Block+1)
+	}
 }
 
 func (t *timeline) setSize(rel page.Rel, lsn wal.LSN, blocks uint32) {

@@ -13,15 +13,17 @@ const minPrefetchBatch = 16 << 10
 // prefetch downloads in parallel the layer files that ingesting a batch will read.
 // After an attach, ingest would otherwise wait for the object store once per file.
 // Errors are left for ingest to find.
-func (t *timeline) prefetch(records []byte) {
-	if len(records) < minPrefetchBatch {
+func (t *timeline) prefetch(batch *proto.ShardWAL) {
+	if batch.End-t.ingestedLSN < minPrefetchBatch {
 		return
 	}
 	var keys []layer.Key // at most one for each file
 	requested := map[layer.FileID]bool{}
-	for _, key := range t.keysToLoad(records) {
-		if t.requestColdFiles(key, requested) {
-			keys = append(keys, key)
+	for i := range batch.Parts {
+		for _, key := range t.keysToLoad(&batch.Parts[i]) {
+			if t.requestColdFiles(key, requested) {
+				keys = append(keys, key)
+			}
 		}
 	}
 	_ = rpc.Parallel(t.shard.m, len(keys), maxParallel, func(i int) error {
@@ -31,9 +33,16 @@ func (t *timeline) prefetch(records []byte) {
 }
 
 // keysToLoad returns the keys of the relation sizes and delta counters that
-// prepare will have to load for records, with duplicates.
-func (t *timeline) keysToLoad(records []byte) (keys []layer.Key) {
-	for rec, lsn := &t.record, t.ingestedLSN; len(records) > 0; lsn = rec.End {
+// prepare will have to load for a part, with duplicates.
+func (t *timeline) keysToLoad(part *proto.WALPart) (keys []layer.Key) {
+	for _, id := range part.Pages {
+		if _, loaded := t.sizes[id.Rel]; !loaded {
+			keys = append(keys, layer.SizeKey(id.Rel))
+		}
+	}
+
+	records := part.Records
+	for rec, lsn := &t.record, part.Start(); len(records) > 0; lsn = rec.End {
 		var err error
 		if records, err = proto.DecodeRecord(rec, records, lsn); err != nil {
 			break

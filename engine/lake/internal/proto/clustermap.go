@@ -133,7 +133,7 @@ func (m *ClusterMap) BranchPoints(id TimelineID) (points []wal.LSN) {
 
 // ShardOf returns the shard that stores a page.
 func (m *ClusterMap) ShardOf(id page.ID) uint32 {
-	return uint32(host.Mix(uint64(id.Rel)<<32|uint64(id.Block/m.StripePages)) % uint64(len(m.Shards)))
+	return ShardOf(id, uint32(len(m.Shards)), m.StripePages)
 }
 
 // UniqueID draws a nonzero ID. The wall clock is mixed in because a real machine

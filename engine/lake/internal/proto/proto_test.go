@@ -17,6 +17,8 @@ func sampleMessages() []codec.Value {
 	return []codec.Value{
 		&Vote{Membership: members}, &VoteReply{true, state}, &Elected{History: state.History}, &Append{Records: []byte("wal")},
 		&LSNReply{}, &ReadWAL{}, &WALReply{}, &Recover{History: state.History}, &RecoverReply{State: state},
+		&ReadShardWAL{Shard: 1, Shards: 2, StripePages: 2},
+		&ShardWAL{64, []WALPart{{End: 24, Records: []byte("wal")}, {End: 48, XID: 5, Pages: []page.ID{{Rel: 1, Block: 2}}}}},
 		&GetPage{}, &PageReply{true, new(page.Page)}, &GetSize{}, &SizeReply{}, &Basebackup{}, &AwaitProgress{},
 		&BasebackupReply{Running: wal.Running{XIDs: []uint32{4}}}, &CreateBranch{Name: "b"}, &DeleteBranch{}, &MoveShard{}, &Lease{},
 		&MoveSafekeepers{Nodes: []string{"sk4"}}, &Heartbeat{cluster, []Directive{{}}}, &HeartbeatReply{[]CopyState{state}, 1, []Progress{{}}},

@@ -13,6 +13,7 @@ const (
 	methodAppend
 	methodReadWAL
 	methodRecover
+	methodReadShardWAL
 )
 
 // Vote asks for a safekeeper's vote. Term 0 is a greeting, which only reads its state.

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/lake/internal/rpc"
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum/hotlog"
+	"tornpage/engine/wal"
 )
 
 // server is one run of a safekeeper process.
@@ -26,9 +27,11 @@ type server struct {
 	journal *hotlog.Log
 	trimmed hotlog.Pos // journal files below have been dropped
 	buf     []byte
+	record  wal.Record    // being filtered for a shard
+	pages   []wal.PageRef // that it changes
 
 	unsynced     []heldReply // in journal order
-	readers      []waitingReader
+	readers      []walReader
 	journalReads []*journalRead
 	lastArchive  time.Duration // when partial segments were last offloaded
 }
@@ -41,10 +44,11 @@ type heldReply struct {
 	about []config.SafekeeperState // for Events.SafekeeperReplied
 }
 
-// waitingReader is a ReadWAL request at or beyond the commit LSN.
-type waitingReader struct {
+// walReader is a request for committed WAL. It waits while there is none.
+type walReader struct {
 	*proto.ReadWAL
-	to    rpc.Responder
+	to    rpc.Responder        // for errors
+	reply func(records []byte) // sends the records, or a shard's part of them
 	since time.Duration
 }
 
@@ -68,6 +72,7 @@ func Run(m host.Machine, cfg *config.Config) error {
 	rpc.Handle(listener, s.handleElected)
 	rpc.Handle(listener, s.handleAppend)
 	rpc.Handle(listener, s.handleRead)
+	rpc.Handle(listener, s.handleReadShard)
 	rpc.Handle(listener, s.handleRecover)
 	rpc.Handle(listener, s.handleHeartbeat)
 	s.expireReaders()
@@ -165,19 +170,30 @@ func (s *server) handleRecover(req *proto.Recover, r rpc.Responder) {
 }
 
 func (s *server) handleRead(req *proto.ReadWAL, r rpc.Responder) {
-	if a := s.copyOf(req.Timeline, r); a != nil && !a.serveRead(req, r) {
-		s.readers = append(s.readers, waitingReader{req, r, s.m.Now()})
+	s.read(req, r, func(records []byte) { r.Reply(&proto.WALReply{Records: records}, nil) })
+}
+
+func (s *server) read(req *proto.ReadWAL, r rpc.Responder, reply func(records []byte)) {
+	reader := walReader{req, r, reply, s.m.Now()}
+	if a := s.copyOf(req.Timeline, r); a != nil && !a.serveRead(reader) {
+		s.readers = append(s.readers, reader)
 	}
 }
 
 // serveRead replies with committed WAL only. It returns false if there is none yet.
-func (a *acceptor) serveRead(req *proto.ReadWAL, r rpc.Responder) bool {
+func (a *acceptor) serveRead(req walReader) bool {
 	switch {
 	case req.From < a.StartLSN:
-		r.Reply(nil, fmt.Errorf("%w: WAL below %v has been removed", rpc.TooOld, a.StartLSN))
+		req.to.Reply(nil, fmt.Errorf("%w: WAL below %v has been removed", rpc.TooOld, a.StartLSN))
 	case req.From < a.CommitLSN:
 		parts := a.wal.span(req.From, a.CommitLSN, proto.MaxBatch)
-		a.server.withWAL(parts, func(records []byte, err error) { r.Reply(&proto.WALReply{Records: records}, err) })
+		a.server.withWAL(parts, func(records []byte, err error) {
+			if err != nil {
+				req.to.Reply(nil, err)
+				return
+			}
+			req.reply(records)
+		})
 	default:
 		return false
 	}
@@ -185,8 +201,8 @@ func (a *acceptor) serveRead(req *proto.ReadWAL, r rpc.Responder) bool {
 }
 
 func (s *server) wakeReaders(a *acceptor) {
-	s.readers = slices.DeleteFunc(s.readers, func(w waitingReader) bool {
-		return w.Timeline == a.Timeline && a.serveRead(w.ReadWAL, w.to)
+	s.readers = slices.DeleteFunc(s.readers, func(w walReader) bool {
+		return w.Timeline == a.Timeline && a.serveRead(w)
 	})
 }
 
@@ -194,7 +210,7 @@ func (s *server) wakeReaders(a *acceptor) {
 func (s *server) expireReaders() {
 	period := s.cfg.Timeout * 2 / 5
 	for len(s.readers) > 0 && s.m.Now()-s.readers[0].since >= period {
-		s.readers[0].to.Reply(&proto.WALReply{}, nil)
+		s.readers[0].reply(nil)
 		s.readers = s.readers[1:]
 	}
 	s.m.After(period, s.expireReaders)

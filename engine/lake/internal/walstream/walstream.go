@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"tornpage/engine/host"
+	"tornpage/engine/internal/codec"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/lake/internal/rpc"
 	"tornpage/engine/objects"
@@ -22,17 +23,38 @@ type Reader struct {
 
 // Read makes one attempt to read WAL starting at from. It may return no records.
 func (r *Reader) Read(t *proto.Timeline, from wal.LSN) ([]byte, error) {
-	nodes := t.Membership.Nodes()
-	if len(nodes) == 0 {
-		return nil, rpc.Unavailable
-	}
 	var reply proto.WALReply
-	err := r.Client.Call(nodes[r.Turn%uint32(len(nodes))], &proto.ReadWAL{Timeline: t.ID, From: from}, &reply, host.WaitLogServer)
-	if err != nil || len(reply.Records) == 0 {
+	if err := r.call(t, &proto.ReadWAL{Timeline: t.ID, From: from}, &reply); err != nil || len(reply.Records) == 0 {
 		r.Turn++
 		return nil, err
 	}
 	return reply.Records, nil
+}
+
+// ReadShard is like Read, but returns only what one shard needs. The result ends at from if there is no new WAL.
+func (r *Reader) ReadShard(cluster *proto.ClusterMap, shard uint32, id proto.TimelineID, from wal.LSN) (proto.ShardWAL, error) {
+	t, shards := cluster.Timeline(id), uint32(len(cluster.Shards))
+	if shards == 1 { // it needs everything, so the safekeeper is spared the decoding
+		records, err := r.Read(t, from)
+		end := from + wal.LSN(len(records))
+		return proto.ShardWAL{End: end, Parts: []proto.WALPart{{End: end, Records: records}}}, err
+	}
+
+	req := proto.ReadShardWAL{ReadWAL: proto.ReadWAL{Timeline: id, From: from}, Shard: shard, Shards: shards, StripePages: cluster.StripePages}
+	var reply proto.ShardWAL
+	if err := r.call(t, &req, &reply); err != nil || reply.End == from {
+		r.Turn++
+		return proto.ShardWAL{End: from}, err
+	}
+	return reply, nil
+}
+
+func (r *Reader) call(t *proto.Timeline, req rpc.Request, reply codec.Value) error {
+	nodes := t.Membership.Nodes()
+	if len(nodes) == 0 {
+		return rpc.Unavailable
+	}
+	return r.Client.Call(nodes[r.Turn%uint32(len(nodes))], req, reply, host.WaitLogServer)
 }
 
 // An archived segment's key holds its timeline, end LSN and start LSN, so a

@@ -42,9 +42,8 @@ const (
 	regionSetup      = "All tenants of a region."
 	benchmarkScaling = "TPC-C with one core and four clients per vCPU, on 32 warehouses of a thirtieth of the standard size; image threshold 32. " +
 		"One shard ingests at the rate of Neon's own benchmark. The checkpoint distance is scaled to 32 MiB, and the lag limit to 4 MiB. "
-	coresScaling   = benchmarkScaling + "Repeated with twice the data, checkpoint distance and window."
-	articleScaling = benchmarkScaling + "One seed; tornpage claims lakebase-cores has three."
-	readsScaling   = "TPC-C at 400 transactions a second on two small warehouses, with a 2 MiB buffer pool and image threshold 32. " +
+	coresScaling = benchmarkScaling + "Repeated with twice the data, checkpoint distance and window."
+	readsScaling = "TPC-C at 400 transactions a second on two small warehouses, with a 2 MiB buffer pool and image threshold 32. " +
 		"A checkpoint every 18 s, as the default distance gives at 30 MB/s. Repeated at twice the size and rate."
 	ingestScaling = "Batches of 100 rows with random keys into a table of 400,000 rows with two indexes, on 2 cores; a checkpoint every 4 MiB; " +
 		"one shard. Repeated with twice the rows and checkpoint distance."
@@ -87,7 +86,7 @@ func throughputClaims() (all []compare.Claim) {
 		"Image pushdown raises write throughput fivefold (the gain on 32 vCPUs, rounded up).")
 	headline.Measurement = all[len(all)-1].Measurement
 	return append(measuredBy("cores", benchmarkSetup, coresScaling, throughputReason, all...),
-		measuredBy(articleCase, benchmarkSetup, articleScaling, throughputReason, claim.Fitted(assumedShards)(headline))...)
+		measuredBy(articleCase, benchmarkSetup, benchmarkScaling, throughputReason, claim.Fitted(assumedShards)(headline))...)
 }
 
 func claims() []compare.Claim {
@@ -108,7 +107,7 @@ func claims() []compare.Claim {
 			claim.Predicted(claim.Between(claimWALAfter, 0, 4, "kB", "With pushdown, a transaction logs under 4 kB."))),
 		measuredBy("reads", productionSetup, readsScaling, readsReason, claim.OneMeasurement(claimTail,
 			byReads(claim.Figure(claimTail, 2, times, "Read tail latency improves twofold.")),
-			byReads(claim.Figure(claimReadP99, -40, percent, "p99 read latency falls by 30% to 50%.")),
+			byReads(claim.Between(claimReadP99, -50, -30, percent, "p99 read latency falls by 30% to 50%.")),
 			byReads(claim.Figure(claimReadP50, -30, percent, "p50 read latency falls by about 30%.")))...),
 		measuredBy("ingest", "One customer's synced tables.", ingestScaling, ingestReason,
 			byIngest(claim.Figure(claimIngest, 62.0/17, times, "Ingest rises from 17,000 to 62,000 rows a second."))),

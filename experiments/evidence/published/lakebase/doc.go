@@ -9,8 +9,8 @@
 // core and a checkpoint every 32 MiB. A vCPU is a full core here, and contention between
 // cores is not modelled, so throughput per vCPU falls less than published. A shard ingests
 // WAL at lake.ingest-rate, and back-pressure holds the writer to that. The article does not give
-// the number of shards. One was assumed with its result known, and the case "article" shows two and four as well.
-// Every shard receives all WAL and discards what is not its own, so each further shard adds load to the safekeepers' links.
+// the number of shards. One was assumed with its result known, and the case "article" shows two, four and
+// eight as well. Nor does it say whether its safekeepers filtered the WAL for each shard, as these do.
 //
 // What pushdown saves on reads depends on the checkpoint interval, on how often the buffer pool
 // misses hot pages, and on the image threshold. The source gives none of them. The case "reads"

@@ -56,8 +56,8 @@ func percentChange(ratio float64) float64 { return 100 * (ratio - 1) }
 
 // limits returns the settings for a checkpoint distance in MiB. Neon's lag limit is about one
 // distance. Here it is less, so that back-pressure begins within the short warm-up.
-func limits(distance, shards int) string {
-	return fmt.Sprintf("lake.probe=0 checkpoint.bytes=%dMiB lake.shards=%d lake.ingest-lag=%dMiB ", distance, shards, max(distance/8, 2))
+func limits(distance int) string {
+	return fmt.Sprintf("lake.probe=0 checkpoint.bytes=%dMiB lake.ingest-lag=%dMiB ", distance, max(distance/8, 2))
 }
 
 // cycles returns a window of about so many checkpoint cycles at one shard's ingest limit, after a warm-up of one.
@@ -66,21 +66,31 @@ func cycles(n, distance int) string {
 	return fmt.Sprintf("warmup=%dms duration=%dms", millisPerMiB*distance, n*millisPerMiB*distance)
 }
 
-// cores repeats the published table. The short form has only its first row.
-func cores(job compare.Job, scale, shards int) part {
-	sizes, warehouses := computeSizes, 32*scale
+// measuredSizes returns the rows of the published table that a job repeats. The short form has only the first.
+func measuredSizes(job compare.Job, scale int) (sizes []computeSize, warehouses int) {
 	if job.Short {
-		sizes, warehouses = sizes[:1], 4*scale
+		return computeSizes[:1], 4 * scale
 	}
+	return computeSizes, 32 * scale
+}
+
+// settings gives each shard a pageserver of its own. A deployment has at least two of those.
+func (s computeSize) settings(warehouses, shards int) string {
+	return fmt.Sprintf("cores=%d clients=%d lake.shards=%d lake.pageservers=%d ", s.vCPUs, 4*s.vCPUs, shards, max(shards, 2)) +
+		cycles(max(2, 16/s.vCPUs), warehouses)
+}
+
+// cores repeats the published table.
+func cores(job compare.Job, scale int) part {
+	sizes, warehouses := measuredSizes(job, scale)
 	factor := study.Factor{Name: "cores"}
 	for _, s := range sizes {
-		factor.Levels = append(factor.Levels, claim.Level(strconv.Itoa(s.vCPUs),
-			fmt.Sprintf("cores=%d clients=%d ", s.vCPUs, 4*s.vCPUs)+cycles(max(2, 16/s.vCPUs), warehouses)))
+		factor.Levels = append(factor.Levels, claim.Level(strconv.Itoa(s.vCPUs), s.settings(warehouses, 1)))
 	}
 	return part{
 		name: "cores", scenario: "lake/tpcc",
 		study: study.Study{
-			Settings: study.Settings(smallWarehouses + limits(warehouses, shards) + fmt.Sprintf("tpcc.warehouses=%d pool.pages=%d", warehouses, 640*warehouses)),
+			Settings: study.Settings(smallWarehouses + limits(warehouses) + fmt.Sprintf("tpcc.warehouses=%d pool.pages=%d", warehouses, 640*warehouses)),
 			Factors:  []study.Factor{images(fpwOn, pushdown), factor},
 		},
 		charts: []study.Metric{{Key: study.NewOrders, Name: "new orders", Unit: "per minute"}, {Key: study.WALBytes, Name: "WAL", Unit: "bytes/txn"}},
@@ -164,7 +174,7 @@ func ingest(job compare.Job, scale int) part {
 	return part{
 		name: "ingest", scenario: "lake/ingest",
 		study: study.Study{
-			Settings: study.Settings(limits(distance, 1) + fmt.Sprintf("ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance)),
+			Settings: study.Settings(limits(distance) + fmt.Sprintf("lake.shards=1 ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance)),
 			Factors:  []study.Factor{images(fpwOn, pushdown)},
 		},
 		charts: []study.Metric{{Key: study.Throughput, Name: "throughput", Unit: "batches of 100 rows/s"}},
@@ -225,11 +235,11 @@ func ReadRuns(job compare.Job) int { return reads(job, 1, briefCycle).study.Runs
 // measured at twice the scale, with one seed.
 func selectParts(job compare.Job) []part {
 	scaled := func(scale int) []part {
-		return []part{cores(job, scale, 1), reads(job, scale, productionCycle), ingest(job, scale)}
+		return []part{cores(job, scale), reads(job, scale, productionCycle), ingest(job, scale)}
 	}
 	unscaled := scaled(1)
-	if job.ClaimsOnly {
-		unscaled[0].summary = throughputTable("one shard, over all seeds")
+	if job.ClaimsOnly && !job.Selects(articleCase) { // which has the same table
+		unscaled[0].summary = throughputTable
 	}
 
 	parts := slices.Concat(articleParts(job), unscaled, []part{rollout()})

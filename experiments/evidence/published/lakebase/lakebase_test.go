@@ -6,19 +6,32 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments"
+	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
 	"tornpage/internal/testtier"
 )
+
+func TestSetups(t *testing.T) {
+	for _, p := range selectParts(compare.Job{ClaimsOnly: true}) {
+		var err error
+		p.study.Scenario, err = experiments.Find(p.scenario)
+		require.NoError(t, err)
+		require.NoError(t, p.study.Check(study.Options{Memory: 4 << 30}), p.name)
+	}
+}
 
 func TestArticleHasThreeArms(t *testing.T) {
 	testtier.FullOnly(t)
 	r, err := run(t.Context(), compare.Job{Short: true, ClaimsOnly: true, Seed: 1, Only: []string{articleCase}})
 	require.NoError(t, err)
-	require.Len(t, r.ClaimTables, 4)
+	require.Len(t, r.ClaimTables, 3)
 
-	throughput, reads := r.ClaimTables[0].Rows[0], r.ClaimTables[3].Rows
+	throughput, shards, reads := r.ClaimTables[0].Rows[0], r.ClaimTables[1].Rows, r.ClaimTables[2].Rows
 	require.NotContains(t, throughput, "-")
 	require.Equal(t, []string{"79", "95", "1.20×"}, throughput[5:8])
+	require.Len(t, shards, 4)
+	require.Equal(t, throughput[4], shards[0][3], "both tables have the same runs of one shard")
 	require.Len(t, reads, 3)
 }
 
