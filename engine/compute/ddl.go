@@ -28,6 +28,20 @@ func (e *Engine) LoadTable(def *row.Table, rows table.Rows) (db.Outcome, error) 
 	return e.makeTable(def, func(x *txn.Xact, t *table.Table) error { return t.Load(x, rows) })
 }
 
+// CopyTable is like LoadTable, but stands for COPY without FREEZE. It logs each row, and
+// leaves the hint bits and the visibility map to vacuum.
+func (e *Engine) CopyTable(def *row.Table, rows table.Rows) (db.Outcome, error) {
+	if err := e.usable(); err != nil {
+		return db.Outcome{}, err
+	}
+	return e.makeTable(def, func(x *txn.Xact, t *table.Table) error {
+		if err := t.CreateIndexes(); err != nil {
+			return err
+		}
+		return rows(func(values []row.Value) error { return t.Insert(x, values) })
+	})
+}
+
 // makeTable makes a table, which fill gives its first pages.
 func (e *Engine) makeTable(def *row.Table, fill func(*txn.Xact, *table.Table) error) (db.Outcome, error) {
 	if err := def.Validate(); err != nil {

@@ -16,7 +16,7 @@ type Verdict string
 
 // The verdicts.
 const (
-	Matches       Verdict = "matches"        // the median's effect is within tolerance
+	Matches       Verdict = "matches"        // the median's effect is within tolerance, or within the published bounds
 	Direction     Verdict = "direction"      // a significant effect in the same direction, within a factor of ten
 	NotReproduced Verdict = "not-reproduced" // no effect, the opposite one, or another absolute figure
 	NotTestable   Verdict = "not-testable"   // the testbed cannot measure it
@@ -40,7 +40,7 @@ type Result struct {
 // Evaluate compares a claim with a measured value.
 func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	if c.Kind == compare.Predicted && c.Fitted != "" {
-		c.Kind = compare.Fitted // even if its inputs were fitted to other figures
+		c.Kind = compare.Fitted
 	}
 	if c.NotTestable != "" {
 		return Result{Claim: c, Verdict: NotTestable, Reason: c.NotTestable}
@@ -55,16 +55,17 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	effect, published := measured.Median-noEffect, c.Published-noEffect
 	relative = relative && published != 0
 	r := Result{Claim: c, Measured: measured, Verdict: NotReproduced}
+	low, high, bounded := bounds(c)
 	switch {
-	case c.Range != [2]float64{}:
-		if r.Reason = "Outside the range."; c.Range[0] <= measured.Median && measured.Median <= c.Range[1] {
-			r.Verdict, r.Reason = Matches, "Within the range."
-		}
+	case bounded && low <= measured.Median && measured.Median <= high:
+		r.Verdict, r.Reason = Matches, "Within the published bounds."
+	case bounded && !relative:
+		r.Reason = "Outside the published bounds."
 	case relative && (effect == 0 || measured.N > 1 && !measured.Excludes(noEffect)):
 		r.Reason = "The 95% interval includes no effect."
 	case relative && effect*published < 0:
 		r.Reason = "The effect is in the opposite direction."
-	case agrees(c, measured.Median):
+	case !bounded && agrees(c, measured.Median):
 		r.Verdict, r.Reason = Matches, "Within 20% of the published figure or effect."
 	case !relative:
 		r.Reason = "More than 20% from the published figure."
@@ -77,6 +78,14 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	}
 	r.Reason = strings.TrimSpace(r.Reason + " " + c.Explanation)
 	return r
+}
+
+// bounds returns the values that match a claim of a range or of a lower bound. Those get no tolerance.
+func bounds(c compare.Claim) (low, high float64, bounded bool) {
+	if c.AtLeast {
+		return c.Published, math.Inf(1), true
+	}
+	return c.Range[0], c.Range[1], c.Range != [2]float64{}
 }
 
 // agrees reports whether a value is within tolerance of the published one. A comparison must

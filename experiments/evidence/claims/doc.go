@@ -1,8 +1,8 @@
 // Package claims compares published figures with what the testbed measures.
 //
 // The registry is the list of experiments: each compare.Experiment declares its Claims
-// and reports their measured values. All but RDS run on the same cost model, which
-// is never adjusted for a claim, so "not-reproduced" is a result and not a failure.
+// and reports their measured values. All but RDS run on the same cost model. Only the speed
+// of the CPU differs, and never from claim to claim, so "not-reproduced" is a result and not a failure.
 //
 // This package is not supported API and may change in any release.
 //
@@ -19,8 +19,8 @@
 //     depends on order.
 //   - Claims are sharded by case, not by run. An experiment never sees a partial result, and
 //     a case's runs share their bulk load.
-//   - Only predicted claims test the model. A figure counts as fitted if an assumed input decides
-//     it, or if any of its inputs was fitted, even to another figure.
+//   - Only predicted claims test the model. A figure counts as fitted if an input was fitted to its
+//     measurement, or if it rests on an assumed input for which the experiment gives no range.
 //   - Sensitivity scales three groups of costs with plan settings. Varying each parameter
 //     alone would multiply the runs.
 package claims

@@ -18,6 +18,8 @@ func (r Result) Figures() (published, measured, interval string) {
 	switch {
 	case r.Unreadable:
 		published = "unreadable"
+	case r.AtLeast:
+		published = "at least " + figure(r.Published)
 	case r.Range != [2]float64{}:
 		published = format.Number(r.Range[0]) + " to " + figure(r.Range[1])
 	case r.Published != 0 || r.Measured.N > 0:
@@ -132,7 +134,7 @@ func (f Finding) part(flags string, allCharts bool) report.Part {
 	setups := compare.Table{Title: "Sources and scaling", Header: []string{"claim", "source", "their setup", "our setup"}}
 	reasons := compare.Table{Title: "Verdicts", Header: []string{"claim", "verdict", "fitted or assumed inputs", "reason"}}
 	for _, result := range f.Results {
-		reasons.Rows = append(reasons.Rows, []string{result.Name, result.Outcome(), result.Fitted, result.Reason})
+		reasons.Rows = append(reasons.Rows, []string{result.Name, result.Outcome(), result.Inputs(), result.Reason})
 		setups.Rows = append(setups.Rows, []string{result.Name, result.Source, result.Setup, result.Scaling})
 		if result.Measured.N > 0 {
 			r.Charts = append(r.Charts, result.chart())

@@ -145,7 +145,7 @@ func (f Finding) writeMarkdown(b *strings.Builder) {
 		if r.DoubleScale != nil {
 			doubled = r.DoubleScale.value()
 		}
-		t.Rows = append(t.Rows, []string{name, published, measured, doubled, r.Outcome(), kind, r.Fitted, r.Text})
+		t.Rows = append(t.Rows, []string{name, published, measured, doubled, r.Outcome(), kind, r.Inputs(), r.Text})
 	}
 	writeMarkdown(b, t)
 	if len(reasons) > 0 {

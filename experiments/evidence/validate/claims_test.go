@@ -48,6 +48,30 @@ func TestEvaluateClaim(t *testing.T) {
 	require.Equal(t, "no fleet", claims.Evaluate(compare.Claim{NotTestable: "no fleet"}, stats.Estimate{}).Reason)
 }
 
+func TestEvaluateBounds(t *testing.T) {
+	atLeast := compare.Claim{Published: 2, Unit: compare.Times, AtLeast: true}
+	between := compare.Claim{Published: 2.5, Unit: compare.Times, Range: [2]float64{2, 3}}
+	absolute := compare.Claim{Published: 2, Unit: "kB", Range: [2]float64{0, 4}}
+	for _, c := range []struct {
+		claim  compare.Claim
+		median float64
+		want   claims.Verdict
+	}{
+		{atLeast, 2, claims.Matches},
+		{atLeast, 4.44, claims.Matches},
+		{atLeast, 1.95, claims.Direction}, // a bound has no tolerance
+		{atLeast, 1.02, claims.NotReproduced},
+		{atLeast, 0.5, claims.NotReproduced},
+		{between, 2.61, claims.Matches},
+		{between, 1.5, claims.Direction},
+		{between, 3.1, claims.Direction},
+		{between, 0.8, claims.NotReproduced},
+		{absolute, 4.1, claims.NotReproduced},
+	} {
+		require.Equal(t, c.want, claims.Evaluate(c.claim, stats.Median([]float64{c.median})).Verdict, "%+v", c)
+	}
+}
+
 func TestFittedInputMakesNoPrediction(t *testing.T) {
 	c := compare.Claim{Published: 1, Unit: "ms", Kind: compare.Predicted}
 	require.Equal(t, compare.Predicted, claims.Evaluate(c, stats.Median([]float64{1})).Kind)

@@ -35,15 +35,16 @@ func ClaimsCommand(a *app.App) *cobra.Command {
 		Short: "Simulate the published results of Lakebase, Aurora, MySQL Cluster, RDS and pgpool-II",
 		Long: `Simulates a scaled-down version of each published claim and gives a verdict:
 
-  matches         within 20% of the published effect: 1.26x to 1.40x for 1.33x
+  matches         within 20% of the published effect: 1.26x to 1.40x for 1.33x;
+                  or within published bounds, such as "more than 2x" or "2 to 3x"
   direction       an effect in the same direction, within a factor of ten
   not-reproduced  no effect, the opposite one, or a different absolute figure
   not-testable    the testbed cannot simulate it, or the source has no readable figure
 
 Each claim also has a kind, which says how much a match proves:
 
-  predicted        no input was fitted, and no assumed one decides the figure
-  fitted           an input was fitted to any figure, or an assumed input decides it
+  predicted        no input was fitted to it, and assumed inputs have a range
+  fitted           an input was fitted to it, or it rests on one assumed value
   by-construction  it repeats an input or a rule of the design
 
 NAME selects a claim, a system, an experiment, or one of its cases, as in
@@ -112,6 +113,7 @@ type ClaimJSON struct {
 	Published  float64           `json:"published"`
 	Unreadable bool              `json:"unreadable,omitempty"` // published gives only a direction
 	Range      [2]float64        `json:"range,omitzero"`
+	AtLeast    bool              `json:"at_least,omitempty"` // published is a lower bound
 	Measured   *float64          `json:"measured"`
 	Low        *float64          `json:"low"`
 	High       *float64          `json:"high"`
@@ -148,7 +150,7 @@ func claimVariant(r claims.Result) *claimVariantJSON {
 func claimsJSON(results []claims.Result) map[string][]ClaimJSON {
 	all := []ClaimJSON{}
 	for _, r := range results {
-		j := ClaimJSON{Name: r.Name, System: r.System, Claim: r.Text, Published: r.Published, Unreadable: r.Unreadable, Range: r.Range, Unit: r.Unit,
+		j := ClaimJSON{Name: r.Name, System: r.System, Claim: r.Text, Published: r.Published, Unreadable: r.Unreadable, Range: r.Range, AtLeast: r.AtLeast, Unit: r.Unit,
 			Verdict: r.Verdict, Reason: r.Reason, Source: r.Source, Setup: r.Setup, Scaling: r.Scaling,
 			Kind: r.Kind, FittedInputs: r.FittedInputs(), DependsOnScale: r.DependsOnScale(), Measurement: r.Measurement}
 		if m := r.Measured; m.N > 0 {
@@ -182,7 +184,7 @@ func showClaims(a *app.App, found claims.Findings, markdown bool) error {
 	for i, r := range results {
 		fmt.Fprintln(a.Out, format.Wrap("", "", r.Name+": "+r.Text, app.WrapAt))
 		for _, line := range [][2]string{{"source", r.Source}, {"their setup", r.Setup}, {"our setup", r.Scaling},
-			{"kind", string(r.Kind)}, {"fitted", r.Fitted}, {"verdict", string(r.Verdict) + ". " + r.Reason}} {
+			{"kind", string(r.Kind)}, {"fitted", r.Fitted}, {"given", r.Given}, {"verdict", string(r.Verdict) + ". " + r.Reason}} {
 			if line[1] != "" {
 				fmt.Fprintf(a.Out, "  %-13s%s\n", line[0], app.Indent(format.Wrap("", "", line[1], app.WrapAt-15), 15))
 			}

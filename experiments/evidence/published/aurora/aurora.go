@@ -92,7 +92,7 @@ func runAurora(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	job.Journal = cmp.Or(job.Journal, &resume.Journal{}) // a variant shares the runs that it does not change
 
 	report := &compare.Report{Claims: estimates{}, DoubleScale: estimates{}, Notes: []string{machineScaling}}
-	variants := map[string]estimates{}
+	variants, limits := map[string]estimates{}, newLimitsTable()
 	for _, p := range parts {
 		r, err := p.run(ctx, job)
 		switch {
@@ -100,6 +100,9 @@ func runAurora(ctx context.Context, job compare.Job) (*compare.Report, error) {
 			return nil, fmt.Errorf("%s: %w", strings.TrimSpace(p.name+" "+p.variant), err)
 		case p.variant == "":
 			p.addTo(r, report)
+			if name, isThroughput := strings.CutPrefix(p.name, fullSize); isThroughput && !p.double {
+				addLimits(&limits, name, r)
+			}
 		case variants[p.variant] == nil:
 			variants[p.variant] = p.evaluate(r)
 		default:
@@ -107,6 +110,9 @@ func runAurora(ctx context.Context, job compare.Job) (*compare.Report, error) {
 		}
 	}
 
+	if len(limits.Rows) > 0 {
+		report.ClaimTables = append(report.ClaimTables, limits)
+	}
 	if len(variants) > 0 {
 		table := rangeTable(report.Claims, variants)
 		report.Tables, report.ClaimTables = append(report.Tables, table), append(report.ClaimTables, table)

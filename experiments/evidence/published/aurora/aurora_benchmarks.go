@@ -27,7 +27,7 @@ import (
 const fullSize = "full-size/"
 
 // The least windows of the benchmarks, in milliseconds. Quorum storage has no cycle to cover.
-const postgresMillis, quorumMillis, pgbenchMillis = 1500, 500, 4000
+const postgresMillis, quorumMillis, pgbenchMillis = 1500, 1000, 8000
 
 // benchmarks returns the parts that repeat the slides' measurements.
 func (s setup) benchmarks() []part {
@@ -175,61 +175,93 @@ func (s setup) largePart() part {
 
 const recoveryCase = "recovery"
 
-// recoveryPart gives PostgreSQL the whole disk, because one process replays the WAL. Its time then
-// grows with the data, and is multiplied up to the published size. The clients are paced, because at full
-// load with that disk they would leave the checkpointer too little CPU to keep its distance.
+// recoveryPart times PostgreSQL's recovery, with the whole disk, because one process replays the WAL.
+// Aurora's has no counterpart here: most of it is probably the start of a process, which is not simulated.
+//
+// Each distance is measured at two scales. Only the difference between them is scaled up, and so no fixed cost.
 func (s setup) recoveryPart() part {
-	const enlarged = 2 // so that the few fsyncs of every start weigh less
-	crash := func(label string, d scenario.Design, settings, when string) study.Level {
-		l := claim.Level(label, settings, when+" for 1ms power-off db-m")
-		l.Scenario = new(must(experiments.Compose(timeOpening(d), sysbench.Workload())))
-		return l
-	}
-
-	// Only the moment of the crash varies. Other variants would not reach the second checkpoint within the window.
-	assumed := assumedSetup(s.scale)
+	small, large := s.scale, 4*s.scale
 	var levels []study.Level
 	for _, gb := range publishedDistances {
-		settings := assumed.volumes(publishedCores, enlarged*gb) + fmt.Sprintf("warmup=10ms duration=%.0fms", 750*gb)
-		levels = append(levels, crash(fmt.Sprintf("%g GB checkpoints", gb), local.Design(), settings, "after 2 "+s.crashMark))
+		levels = append(levels, crashAt(small, gb, s.crashMark), crashAt(large, gb, s.crashMark))
 	}
-	levels = append(levels, crash(aurora, quorum.Design(), s.segments()+"warmup=100ms duration=80ms", "at 0s"))
 
-	p := newPart(recoveryCase, s.sysbenchData(enlarged*10, enlarged*150_000)+assumed.machine(publishedCores)+
-		fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%d", s.share(assumed.clients), 500*s.scale), storages(levels...))
+	p := newPart(recoveryCase, "", storages(levels...))
 	p.Metrics, p.shown = []study.Metric{openTime}, []study.Metric{openTime}
+	p.details = func(r *study.Result, report *compare.Report) {
+		report.ClaimTables = append(report.ClaimTables, r.Table("PostgreSQL's recovery, before it is scaled up", openTime))
+	}
+
 	p.evaluate = func(r *study.Result) estimates {
-		short, medium, long := r.Arms[0], r.Arms[1], r.Arms[2]
-		toFullSize := dataDivisor / float64(enlarged*s.scale)
+		var seconds [][]float64 // by distance and seed
+		for pair := range slices.Chunk(r.Arms, 2) {
+			seconds = append(seconds, fullSizeSeconds(small, large, pair[0].Samples(openTime.Key), pair[1].Samples(openTime.Key)))
+		}
 		return estimates{
-			"recovery":      long.Ratio(r.Arm(aurora), openTime.Key).Map(times(toFullSize)),
-			"recovery-time": r.Arm(aurora).Metrics[openTime.Key].Estimate,
-			"redo-2gb":      short.Metrics[openTime.Key].Map(times(toFullSize / 1000)),
-			"redo-8gb":      medium.Ratio(short, openTime.Key),
-			"redo-12gb":     long.Ratio(short, openTime.Key),
+			"redo-2gb":  stats.Median(seconds[0]),
+			"redo-8gb":  stats.Ratio(seconds[1], seconds[0]),
+			"redo-12gb": stats.Ratio(seconds[2], seconds[0]),
 		}
 	}
 	return p
 }
 
+// crashAt returns a level in which PostgreSQL loses power at a mark of its second checkpoint.
+//
+// It takes no variant's inputs, with which it might not reach that checkpoint within the window. The clients are
+// paced, because at full load with the whole disk they would leave the checkpointer too little CPU to keep its distance.
+func crashAt(z scale, distanceGB float64, mark string) study.Level {
+	s := assumedSetup(z)
+	load := fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%.0f warmup=10ms duration=%.0fms",
+		s.share(s.clients), 500*cpuSpeed*float64(z), 400*distanceGB/cpuSpeed)
+	settings := s.sysbenchData(10, 150_000) + s.machine(publishedCores) + s.volumes(publishedCores, distanceGB) + load
+
+	label := fmt.Sprintf("%g GB checkpoints, 1/%d of the size", distanceGB, dataDivisor/z)
+	l := claim.Level(label, settings, "after 2 "+mark+" for 1ms power-off db-m")
+	l.Scenario = new(must(experiments.Compose(timeOpening(local.Design()), sysbench.Workload())))
+	return l
+}
+
+// fullSizeSeconds extends the line through each seed's times at two scales to the published size.
+func fullSizeSeconds(small, large scale, smallMillis, largeMillis []float64) (seconds []float64) {
+	for seed := range min(len(smallMillis), len(largeMillis)) {
+		slope := (largeMillis[seed] - smallMillis[seed]) / float64(large-small)
+		seconds = append(seconds, (largeMillis[seed]+slope*float64(dataDivisor-large))/1000)
+	}
+	return seconds
+}
+
 var loadTime = observed("load time", "load", 100)
 
-// loadPart gives its one session the whole disk and network.
+// loadPart gives its one session the whole disk and network. Its vacuum does not pause, as is PostgreSQL's default for the statement.
 func (s setup) loadPart() part {
 	both := storages(claim.Level(postgres, s.volumes(publishedCores, s.distanceGB)), claim.Level(aurora, s.segments()))
 	for i, d := range []scenario.Design{local.Design(), quorum.Design()} {
 		both.Levels[i].Scenario = new(must(experiments.Compose(d, timedLoad())))
 	}
-	p := newPart("load", s.pgbenchData()+s.machine(publishedCores)+"clients=1 warmup=0s duration=2s", both)
+	p := newPart("load", s.pgbenchData()+s.machine(publishedCores)+fmt.Sprintf("vacuum.delay=0s clients=1 warmup=0s duration=%ds", 2*s.scale), both)
 	p.shown = nil
-	p.measure(loadTime)
+	p.measure(loadTime, study.Metric{Key: "cpu_ms", Name: "the writer's CPU time", Unit: "ms", Value: s.writerCPUMillis})
+	p.details = func(r *study.Result, report *compare.Report) {
+		report.ClaimTables = append(report.ClaimTables, r.Table("Loading, on the scaled machine", p.shown...))
+	}
 	p.evaluate = func(r *study.Result) estimates {
 		return estimates{"load": r.Arm(postgres).Ratio(r.Arm(aurora), loadTime.Key)}
 	}
 	return p
 }
 
-// timedLoad is pgbench -i: it loads and vacuums the TPC-B tables within the measured window.
+// writerCPUMillis returns for how long the writer's cores were busy, in sum.
+func (z scale) writerCPUMillis(m *bench.Measurement) (millis float64) {
+	for _, d := range m.Devices {
+		if d.Server == m.Writer && d.Kind == bench.Cores {
+			millis += d.Utilization * float64(z) * 1000 * m.Duration.Seconds()
+		}
+	}
+	return millis
+}
+
+// timedLoad is pgbench -i, within the measured window.
 func timedLoad() scenario.Workload {
 	w := tpcb.Workload()
 	benchmark := w.Benchmark
@@ -259,13 +291,33 @@ func loadInWindow(env *scenario.Env, m host.Machine, eng *compute.Engine, tables
 		m.Sleep(10 * time.Millisecond)
 	}
 	start := m.Now()
-	for _, t := range tables {
-		if _, err := eng.LoadTable(t.Def, t.Rows); err != nil {
-			env.Server(m).Exit(err)
-		}
-	}
-	if _, err := eng.VacuumAll(); err != nil {
+	if err := initializeTables(eng, tables); err != nil {
 		env.Server(m).Exit(err)
 	}
 	env.Metrics.Observe("load", int64(m.Now()-start))
+}
+
+// initializeTables takes the steps of pgbench on PostgreSQL 9.6: COPY without FREEZE, then vacuum, and then the primary keys.
+func initializeTables(eng *compute.Engine, tables []scenario.Table) error {
+	for _, t := range tables {
+		withoutIndexes := *t.Def
+		withoutIndexes.Indexes = nil
+		if _, err := eng.CopyTable(&withoutIndexes, t.Rows); err != nil {
+			return err
+		}
+	}
+
+	if _, err := eng.VacuumAll(); err != nil {
+		return err
+	}
+
+	session := eng.NewSession()
+	for _, t := range tables {
+		var results db.Results
+		session.Execute([]db.Stmt{{Kind: db.CreateIndex, Table: t.Def.Name, NewIndex: &t.Def.Indexes[0]}}, &results)
+		if err := results.Last().Err; err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -9,10 +9,12 @@ import (
 
 const (
 	machineSetup   = " 64 vCPUs; PostgreSQL in one zone on EBS with 45,000 IOPS."
-	machineScaling = "The machine divided by 32: two cores with the calibrated CPU costs, and that share of the clients, the disk and the network. " +
+	machineScaling = "The machine divided by 32: two cores at the fitted speed, and that share of the clients, the disk and the network. " +
 		"Data and checkpoint distance are divided by 1,024. Repeated at twice the scale, and with other values of each input that the slides omit."
 	transferScaling = "1,000 bank transfers a second per core, on two cores (short form: one). Repeated with twice the cores."
 )
+
+const fittedInput = "CPU speed, fitted to aurora-sustained"
 
 // fromSlides completes a claim of the slides.
 func fromSlides(c compare.Claim, explanation string) compare.Claim {
@@ -29,6 +31,10 @@ func ratio(name string, published float64, text, explanation string) compare.Cla
 	return absolute(name, published, compare.Times, text, explanation)
 }
 
+func atLeast(name string, published float64, text, explanation string) compare.Claim {
+	return claim.AtLeast(ratio(name, published, text, explanation))
+}
+
 func untestable(name, text, reason string) compare.Claim {
 	return claim.NotTestable(reason)(absolute(name, 0, "", text, ""))
 }
@@ -42,9 +48,9 @@ func measuredBy(part, setup, scaling string, claims ...compare.Claim) []compare.
 
 var (
 	predicted = claim.Predicted
-	// The benchmarks rest on inputs that were assumed, though none was fitted to a result.
-	assumed = claim.Fitted("assumed, not fitted: checkpoint distance, EBS speed, CPU speed, clients, key distribution")
-	timers  = claim.NotTestable("The figure reflects timers and process starts, which AWS does not publish and the testbed does not model.")
+	// The benchmarks share one fitted input. The range of each figure covers the assumed ones.
+	fromTheFit = claim.PredictedFrom(fittedInput, "assumed: checkpoint distance, EBS speed, clients, key distribution")
+	timers     = claim.NotTestable("The figure reflects timers and process starts, which AWS does not publish and the testbed does not model.")
 )
 
 func auroraClaims() []compare.Claim {
@@ -62,21 +68,23 @@ func throughputClaims() []compare.Claim {
 	const perSecond = "writes/s"
 	simulated := func(part, setup string, claims ...compare.Claim) []compare.Claim {
 		for i := range claims {
-			claims[i] = assumed(claims[i])
+			if claims[i].Kind == "" {
+				claims[i] = fromTheFit(claims[i])
+			}
 		}
 		return measuredBy(fullSize+part, setup+machineSetup, machineScaling, claims...)
 	}
 	return slices.Concat(
 		simulated("pgbench", "pgbench at scale 2,000 (30 GiB) for an hour.",
-			ratio("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", diskBound),
-			ratio("jitter", 3, "Throughput is at least three times steadier, with 1,280 clients against 512 (read as the coefficient of variation).",
+			atLeast("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", diskBound),
+			atLeast("jitter", 3, "Throughput is at least three times steadier, with 1,280 clients against 512 (read as the coefficient of variation).",
 				"The baseline varies over its checkpoint cycle. Commits complete in bursts, which adds sampling noise to both sides.")),
 		simulated("sysbench", "sysbench write-only on 30 GB.", claim.OneMeasurement("sysbench",
-			ratio("sysbench", 2, "Peak throughput on sysbench is twice that of PostgreSQL.", diskBound),
+			fromSlides(claim.Between("sysbench", 2, 3, compare.Times, "Throughput on sysbench is two to three times that of PostgreSQL (here: peak against peak)."), diskBound),
 			ratio("connections", 3, "With many connections, throughput is three times that of PostgreSQL.", diskBound))...),
 		simulated("response", "sysbench write-only on 23 GiB.",
-			ratio("latency", 2, "Responses are more than twice as fast.", "With a fixed number of clients, mean latency is the inverse of throughput. "+diskBound),
-			ratio("latency-spread", 10, "Response times are ten times steadier (read as the standard deviation).",
+			atLeast("latency", 2, "Responses are more than twice as fast.", "With a fixed number of clients, mean latency is the inverse of throughput. "+diskBound),
+			atLeast("latency-spread", 10, "Response times are at least ten times steadier (read as the standard deviation).",
 				"Queueing for the CPU spreads both sides. A scaled checkpoint is too small to stall commits for seconds.")),
 		simulated("sizes", "sysbench write-only on 10 GiB.",
 			ratio("10gb", 112_390.0/75_666, "On 10 GiB, Aurora makes 112,390 writes a second and PostgreSQL 75,666.", diskBound)),
@@ -84,8 +92,8 @@ func throughputClaims() []compare.Claim {
 			absolute("postgres-100gb", 27_491, perSecond, "On 100 GiB, PostgreSQL makes 27,491 writes a second.", ""),
 			ratio("100gb", 82_714.0/27_491, "On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", diskBound))...),
 		simulated("sizes", "sysbench write-only on 10 GiB with 3,076 clients.",
-			absolute("sustained", 120_211.75, perSecond, "Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.",
-				"The writer's CPU is the limit. Two calibrated cores are multiplied by 32, which leaves out contention among 64 hyperthreads of 2016."),
+			claim.Fitted("CPU speed")(absolute("sustained", sustainedWrites, perSecond, "Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.",
+				"The writer's CPU is the limit. Its fitted speed also stands for contention among 64 hyperthreads of 2016, which is not modelled.")),
 			absolute("errors", 10.95/30.04473, "per 1,000", "The sustained run ignores 10.95 errors a second, here counted per 1,000 commits.",
 				"Conflicts grow with the clients per row, of which the scaled setup has 32 times as many.")),
 		simulated("sizes", "sysbench write-only on 10 GiB.", claim.OneMeasurement("checkpoints",
@@ -99,22 +107,25 @@ func throughputClaims() []compare.Claim {
 // benchmarkClaims time the work of one process, which gets the whole disk and network.
 func benchmarkClaims() []compare.Claim {
 	const redo = "Replay grows with the WAL since the last checkpoint, but reading and flushing the data does not."
-	byCrash := claim.Fitted("assumed, not fitted: moment of the crash, EBS speed, key distribution")
+	byCrash := claim.PredictedFrom(fittedInput, "assumed: moment of the crash, EBS speed, key distribution")
+	processStart := claim.NotTestable("Most of Aurora's recovery is probably the start of a process, which is not simulated.")
 	return slices.Concat(
-		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The tables and indexes divided by 1,024, loaded and vacuumed inside the server.",
-			assumed(ratio("load", 3, "Loading pgbench's tables is three times faster.",
+		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The tables and indexes divided by 1,024, and loaded inside the server: "+
+			"COPY without FREEZE, vacuum, and then the primary keys. Each row has a WAL record, where PostgreSQL has one for each page.",
+			fromTheFit(ratio("load", 3, "Loading pgbench's tables is three times faster.",
 				"One session's CPU limits both sides, because the load leaves the disk room. The slides do not say where PostgreSQL spent its time."))),
 		measuredBy("recovery", "sysbench write-only on 10 GiB."+machineSetup,
-			"Data and distances divided by 512, and PostgreSQL's recovery time multiplied by that. It crashes under a paced load, just before a checkpoint completes.",
+			"Data and distances divided by 1,024 and by 256. The line through both recovery times is extended to the full size, so that no fixed cost is scaled up. "+
+				"PostgreSQL crashes under a paced load, just before a checkpoint completes.",
 			claim.OneMeasurement("recovery",
-				byCrash(ratio("recovery", 85, "Crash recovery is up to 85 times faster.",
-					"A quorum writer needs a few round trips at any size. The start of a process, probably most of Aurora's 1.2 s, is not simulated.")),
-				timers(absolute("recovery-time", 1200, "ms", "Aurora recovers in 1.2 s.",
-					"Only fencing and finding the end of the log are simulated, and not the start of a process.")),
 				byCrash(absolute("redo-2gb", 13, "s", "PostgreSQL recovers in 13 s with 2.1 GB checkpoints.", redo)),
 				byCrash(ratio("redo-8gb", 52.0/13, "PostgreSQL recovers in 52 s with 8.3 GB checkpoints, and in 13 s with 2.1 GB.", redo)),
 				byCrash(ratio("redo-12gb", 102.0/13,
-					"PostgreSQL recovers in 102 s with 12.5 GB checkpoints, and in 13 s with 2.1 GB.", redo)))...))
+					"PostgreSQL recovers in 102 s with 12.5 GB checkpoints, and in 13 s with 2.1 GB.", redo)))...),
+		[]compare.Claim{
+			processStart(ratio("recovery", 85, "Crash recovery is up to 85 times faster.", "")),
+			processStart(absolute("recovery-time", 1200, "ms", "Aurora recovers in 1.2 s.", "")),
+		})
 }
 
 func architectureClaims() []compare.Claim {
@@ -126,7 +137,7 @@ func architectureClaims() []compare.Claim {
 	return slices.Concat(
 		measuredBy(failoverGroup, diagram+" The baseline is RDS Multi-AZ.", "The writer loses power under two probing clients. Both designs have the same monitors and timers.",
 			timers(ratio("failover", 2, "Failover takes under 30 s instead of about 60 s.",
-				"Detection and DNS take equally long in both designs. They differ in WAL replay, and the probes leave little to replay; see aurora-recovery.")),
+				"Detection and DNS take equally long in both designs. They differ in WAL replay, and the probes leave little to replay; see aurora-redo-2gb.")),
 			timers(fromSlides(claim.Between("failover-time", 0, 30, "s", "Failover takes under 30 s."), "")),
 			timers(fromSlides(claim.Between("failover-detection", 15, 20, "s", "The first phase takes 15 to 20 s (read as failure detection)."), "")),
 			timers(fromSlides(claim.Between("failover-recovery", 3, 10, "s", "The second takes 3 to 10 s (read as the rest, for a replica-aware client)."), ""))),

@@ -34,9 +34,20 @@ func rangeTable(assumed map[string]stats.Estimate, variants map[string]estimates
 	return t
 }
 
+// newLimitsTable returns a table without rows for addLimits.
+func newLimitsTable() compare.Table {
+	return compare.Table{Title: "What limits each side", Right: []int{2}, Header: []string{"benchmark", "storage", "txn/s on the\nscaled machine", "limit"}}
+}
+
+func addLimits(t *compare.Table, benchmark string, r *study.Result) {
+	for _, a := range r.Arms {
+		t.Rows = append(t.Rows, []string{benchmark, a.Name, study.FormatNumber(a.Metrics[study.Throughput].Median), a.Bottleneck})
+	}
+}
+
 // addTimeSeries shows the throughput of both systems over time, and when PostgreSQL's checkpoints begin.
 func addTimeSeries(r *study.Result, report *compare.Report) {
-	const title, step = "pgbench over time, first seed", 0.2 // seconds
+	const title, step = "pgbench over time, first seed", 0.4 // seconds
 	chart := compare.Chart{Title: title, X: "seconds", Y: "txn/s", ZeroY: true}
 	table := compare.Table{Title: title, Right: []int{0, 1, 2}, Header: []string{"seconds", postgres + ",\ntxn/s", aurora + ",\ntxn/s", "a checkpoint\nbegins at"}}
 

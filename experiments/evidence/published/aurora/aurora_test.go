@@ -37,6 +37,20 @@ func TestAuroraMeasuresItsClaims(t *testing.T) {
 	require.Greater(t, r.Claims["aurora-log-copies"].Median, 6.0)
 }
 
+// TestFittedCPUSpeed fails if a change of the engine or its costs calls for a new fit.
+func TestFittedCPUSpeed(t *testing.T) {
+	testtier.FullOnly(t)
+	s := assumedSetup(2)
+	r, err := s.sysbenchOn("fit", 10, 150_000, s.onQuorum(aurora, 3076, quorumMillis)).run(t.Context(), compare.Job{Seed: 1})
+	require.NoError(t, err)
+	t.Log(s.writeRate(r.Arms[0]))
+	require.InEpsilon(t, sustainedWrites, s.writeRate(r.Arms[0]).Median, 0.05)
+}
+
+func TestFixedCostsAreNotScaled(t *testing.T) {
+	require.Equal(t, []float64{0.01, 2.058}, fullSizeSeconds(2, 8, []float64{10, 12}, []float64{10, 18}))
+}
+
 func TestEachCostSlowsCommits(t *testing.T) {
 	s := study.Study{Settings: study.Settings("design=local workload=bank keys=100 clients=1 pool.pages=64 redo.pages=64 wal.segment=1MiB warmup=10ms duration=20ms")}
 	latency := func(change compare.CostChange) float64 {

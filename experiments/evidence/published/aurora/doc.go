@@ -18,10 +18,11 @@
 //
 // The benchmarks are simulated on the slides' machine divided by 32, and again divided by 16.
 // aurora_setup.go has the inputs that the slides state, and the assumed value and the plausible
-// variants of each that they omit. No input was fitted, but the published results were known.
+// variants of each that they omit. The CPU's speed is fitted to the slides' sustained rate of
+// writes, and the other benchmarks are predicted with it. The published results were known.
 //
 // Data and checkpoint distance shrink 32 times more than the machine, so a checkpoint cycle takes
-// a second or two instead of a minute. Their ratio decides the page images, and is as published.
+// a few seconds instead of a minute. Their ratio decides the page images, and is as published.
 // The runs are too short for autovacuum, and the buffer pool holds all data.
 //
 // Recovery and loading are the work of one process, which gets the whole disk and network.

@@ -23,6 +23,12 @@ func Between(name string, low, high float64, unit compare.ClaimUnit, text string
 	return c
 }
 
+// AtLeast turns a claim's figure into a lower bound.
+func AtLeast(c compare.Claim) compare.Claim {
+	c.AtLeast = true
+	return c
+}
+
 // Basis sets the fields of a claim that say how much its verdict proves.
 type Basis func(compare.Claim) compare.Claim
 
@@ -35,6 +41,15 @@ func basis(kind compare.ClaimKind, inputs []string) Basis {
 
 // Predicted marks a figure that has no fitted input, and that no assumed input decides.
 func Predicted(c compare.Claim) compare.Claim { return basis(compare.Predicted, nil)(c) }
+
+// PredictedFrom marks a prediction with inputs that were fitted to another measurement, or that
+// the source omits and the experiment varies.
+func PredictedFrom(inputs ...string) Basis {
+	return func(c compare.Claim) compare.Claim {
+		c.Given = strings.Join(inputs, "; ")
+		return Predicted(c)
+	}
+}
 
 // Fitted marks figures that the given fitted or assumed inputs decide.
 func Fitted(inputs ...string) Basis { return basis(compare.Fitted, inputs) }
