@@ -46,35 +46,27 @@ func TestPublishedCharts(t *testing.T) {
 		require.NotEmpty(t, tableRows(text), heading)
 		return tableRows(text)
 	}
-	bars := func(title string, namesAndLabels ...string) string {
-		var rows []tableRow
-		for pair := range slices.Chunk(namesAndLabels, 2) {
-			row := tableRow{header: []string{title}, cells: []string{pair[1]}}
-			for _, column := range []string{"published", "tornpage"} {
-				figure, err := claimFigure(page, pair[0], column)
-				require.NoError(t, err)
-				row.cells = append(row.cells, figure)
-			}
-			rows = append(rows, row)
-		}
-		return barChart(t, rows)
+
+	// The article gives one gain, for an unknown number of shards.
+	byShards := tableOf("Thousands of new orders per minute, by shards on 32 vCPUs")
+	gain, err := claimFigure(page, "lakebase-32-vcpu", "published")
+	require.NoError(t, err)
+	var published []tableRow
+	for _, row := range byShards {
+		published = append(published, tableRow{[]string{"shards", "gain"}, []string{row.cells[0], gain}})
 	}
 
-	const byShards = "Thousands of new orders per minute, with "
 	pgbench, restore := tableOf("pgbench over time, first seed"), tableOf("Reported progress in percent; the model is continuous")
 	for name, svg := range map[string]string{
-		"lakebase": lineChart(t, "Lakebase: times the TPC-C throughput with image pushdown", 1,
-			curve{label: "1 shard", rows: tableOf(byShards + "one shard (assumed)"), simulated: "gain", published: "published gain"},
-			curve{label: "2 shards", rows: tableOf(byShards + "two shards"), simulated: "gain"},
-			curve{label: "4 shards", rows: tableOf(byShards + "four shards"), simulated: "gain"}),
+		"lakebase": lineChart(t, "Lakebase: throughput with image pushdown ÷ throughput with FPW", 1,
+			curve{label: "tornpage", rows: byShards, simulated: "gain"},
+			curve{label: "Published", rows: published, simulated: "gain"}),
 		"aurora": lineChart(t, "Aurora: pgbench txn/s, on 1/32 of the slides' machine", 1000,
 			curve{label: "Quorum storage", rows: pgbench, simulated: "quorum, txn/s"},
 			curve{label: "PostgreSQL", rows: pgbench, simulated: "PostgreSQL, txn/s", checkpoints: "a checkpoint begins at"}),
-		"rds": lineChart(t, "RDS: percent of a restored volume that is loaded", 25,
+		"rds": lineChart(t, "RDS: percent of a restored volume that is loaded (a fitted model)", 25,
 			curve{label: "With table scans", rows: restore, simulated: "scanned: tornpage", published: "scanned: RDS"},
 			curve{label: "Idle", rows: restore, simulated: "idle: tornpage", published: "idle: RDS"}),
-		"ndb":    bars("Throughput lost to a third replica", "ndb-replicas-read-only", "Read-only", "ndb-replicas-read-write", "Read-write"),
-		"pgpool": bars("Speed-up of a cached count", "pgpool-shmem", "Shared memory", "pgpool-memcached", "memcached"),
 	} {
 		checkChart(t, name, svg)
 	}
@@ -90,7 +82,7 @@ func checkChart(t *testing.T, name, svg string) {
 	require.Equal(t, svg, strings.ReplaceAll(string(stored), "\r", ""), "%s is stale; run this test with -rewrite", path)
 }
 
-const ink, grey, blue, orange, green = "#24292f", "#8c959f", "#0969da", "#bc4c00", "#1a7f37"
+const ink, grey, blue, orange = "#24292f", "#8c959f", "#0969da", "#bc4c00"
 
 // drawing is an SVG file. It has its own background, so that it is legible on a dark page.
 type drawing struct{ strings.Builder }
@@ -174,7 +166,7 @@ func lineChart(t *testing.T, title string, gridStep float64, curves ...curve) st
 
 	var labelHeights []float64
 	for i, c := range curves {
-		colour := []string{blue, orange, green}[i]
+		colour := []string{blue, orange}[i]
 		for _, p := range c.points(t, c.checkpoints) {
 			d.add(`<path d="M%.0f %dV%d" stroke="%s" stroke-dasharray="4 4"/>`, x(p[1]), top-6, bottom, colour)
 			d.label(x(p[1]), top-12, "middle", colour, "checkpoint")
@@ -197,26 +189,6 @@ func lineChart(t *testing.T, title string, gridStep float64, curves ...curve) st
 		}
 		labelHeights = append(labelHeights, end)
 		d.label(right+14, end+4, "start", colour, c.label)
-	}
-	return d.finish()
-}
-
-// barChart draws the published and the simulated figure of each row, which follow its label.
-func barChart(t *testing.T, rows []tableRow) string {
-	const left, longest, top, rowHeight, barHeight = 150, 350, 44, 52, 20
-	var highest float64
-	for _, r := range rows {
-		highest = max(highest, magnitude(t, r.cells[1]), magnitude(t, r.cells[2]))
-	}
-
-	d := newDrawing(rows[0].header[0], top+rowHeight*len(rows))
-	for i, r := range rows {
-		d.label(left-10, float64(top+rowHeight*i+barHeight+4), "end", ink, r.cells[0])
-		for j, source := range []string{"published", "tornpage"} {
-			y, length := float64(top+rowHeight*i+barHeight*j), longest*magnitude(t, r.cells[1+j])/highest
-			d.add(`<rect x="%d" y="%.0f" width="%.0f" height="%d" fill="%s"/>`, left, y, length, barHeight-2, []string{grey, blue}[j])
-			d.label(left+length+6, y+14, "start", ink, strings.TrimPrefix(strings.Fields(r.cells[1+j])[0], "-")+" "+source)
-		}
 	}
 	return d.finish()
 }

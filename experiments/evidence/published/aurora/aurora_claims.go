@@ -59,8 +59,10 @@ func auroraClaims() []compare.Claim {
 
 // Why the benchmarks have the values that they have.
 const (
-	diskBound = "Page images and checkpoint writes fill PostgreSQL's disk, while quorum storage is limited by the writer's CPU."
-	shortGap  = "A shorter distance logs and writes more pages per transaction. Here the saturated disk makes checkpoints overrun the shortest one fourfold."
+	diskBound  = "Page images and checkpoint writes fill PostgreSQL's disk, while quorum storage is limited by the writer's CPU."
+	flushBound = "PostgreSQL waits for WAL flushes, but not much longer than quorum storage waits for the writer's CPU."
+	cpuBound   = "The writer's CPU limits both sides, so PostgreSQL's page images cost it little."
+	shortGap   = "A shorter distance logs and writes more pages per transaction. Here the saturated disk makes checkpoints overrun the shortest one fourfold."
 )
 
 // throughputClaims come from closed loops of clients on the scaled machine.
@@ -76,18 +78,18 @@ func throughputClaims() []compare.Claim {
 	}
 	return slices.Concat(
 		simulated("pgbench", "pgbench at scale 2,000 (30 GiB) for an hour.",
-			atLeast("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", diskBound),
+			atLeast("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", flushBound),
 			atLeast("jitter", 3, "Throughput is at least three times steadier, with 1,280 clients against 512 (read as the coefficient of variation).",
 				"The baseline varies over its checkpoint cycle. Commits complete in bursts, which adds sampling noise to both sides.")),
 		simulated("sysbench", "sysbench write-only on 30 GB.", claim.OneMeasurement("sysbench",
 			fromSlides(claim.Between("sysbench", 2, 3, compare.Times, "Throughput on sysbench is two to three times that of PostgreSQL (here: peak against peak)."), diskBound),
-			ratio("connections", 3, "With many connections, throughput is three times that of PostgreSQL.", diskBound))...),
+			ratio("connections", 3, "With many connections, throughput is three times that of PostgreSQL.", flushBound))...),
 		simulated("response", "sysbench write-only on 23 GiB.",
 			atLeast("latency", 2, "Responses are more than twice as fast.", "With a fixed number of clients, mean latency is the inverse of throughput. "+diskBound),
 			atLeast("latency-spread", 10, "Response times are at least ten times steadier (read as the standard deviation).",
 				"Queueing for the CPU spreads both sides. A scaled checkpoint is too small to stall commits for seconds.")),
 		simulated("sizes", "sysbench write-only on 10 GiB.",
-			ratio("10gb", 112_390.0/75_666, "On 10 GiB, Aurora makes 112,390 writes a second and PostgreSQL 75,666.", diskBound)),
+			ratio("10gb", 112_390.0/75_666, "On 10 GiB, Aurora makes 112,390 writes a second and PostgreSQL 75,666.", cpuBound)),
 		simulated("sizes", "sysbench write-only on 100 GiB.", claim.OneMeasurement("100gb",
 			absolute("postgres-100gb", 27_491, perSecond, "On 100 GiB, PostgreSQL makes 27,491 writes a second.", ""),
 			ratio("100gb", 82_714.0/27_491, "On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", diskBound))...),
@@ -101,7 +103,7 @@ func throughputClaims() []compare.Claim {
 			ratio("checkpoint-8gb", 32_765.0/16_075, "PostgreSQL makes 32,765 writes a second with 8.3 GB checkpoints, and 16,075 with 2.1 GB.", shortGap),
 			ratio("checkpoint-12gb", 69_620.0/16_075, "PostgreSQL makes 69,620 writes a second with 12.5 GB checkpoints, and 16,075 with 2.1 GB.", shortGap),
 			ratio("no-checkpoints", 92_415.0/69_620,
-				"Aurora makes 92,415 writes a second without checkpoints, and PostgreSQL 69,620 with 12.5 GB ones.", diskBound))...))
+				"Aurora makes 92,415 writes a second without checkpoints, and PostgreSQL 69,620 with 12.5 GB ones.", cpuBound))...))
 }
 
 // benchmarkClaims time the work of one process, which gets the whole disk and network.

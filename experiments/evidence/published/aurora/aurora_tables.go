@@ -41,7 +41,7 @@ func newLimitsTable() compare.Table {
 
 func addLimits(t *compare.Table, benchmark string, r *study.Result) {
 	for _, a := range r.Arms {
-		t.Rows = append(t.Rows, []string{benchmark, a.Name, study.FormatNumber(a.Metrics[study.Throughput].Median), a.Bottleneck})
+		t.Rows = append(t.Rows, []string{benchmark, a.Settings["storage"], study.FormatNumber(a.Metrics[study.Throughput].Median), a.Bottleneck})
 	}
 }
 
