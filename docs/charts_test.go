@@ -61,7 +61,7 @@ func TestPublishedCharts(t *testing.T) {
 		"lakebase": lineChart(t, "Lakebase: throughput with image pushdown ÷ throughput with FPW", 1,
 			curve{label: "tornpage", rows: byShards, simulated: "gain"},
 			curve{label: "Published", rows: published, simulated: "gain"}),
-		"aurora": lineChart(t, "Aurora: pgbench txn/s, on 1/32 of the slides' machine", 1000,
+		"aurora": lineChart(t, "Aurora: pgbench txn/s, on 1/32 of the slides' machine", 250,
 			curve{label: "Quorum storage", rows: pgbench, simulated: "quorum, txn/s"},
 			curve{label: "PostgreSQL", rows: pgbench, simulated: "PostgreSQL, txn/s", checkpoints: "a checkpoint begins at"}),
 		"rds": lineChart(t, "RDS: percent of a restored volume that is loaded (a fitted model)", 25,
