@@ -2,6 +2,7 @@ package db
 
 import (
 	"math"
+	"strings"
 
 	"tornpage/engine/errkind"
 	"tornpage/engine/internal/codec"
@@ -94,19 +95,21 @@ func (e *Error) code(c *codec.Codec) {
 	if codec.Enum(c, &e.Code, codes, "code"); c.Decoding() && e.Code == 0 {
 		c.Reject("code", 0, 1)
 	}
+
+	// The kinds and the index precede the text, so that a message without them has the layout of earlier releases.
 	text := string(e.kinds) + e.Text
+	if e.Code == CodeUnique && e.Index != "" {
+		text = e.Index + "\x00" + text
+	}
 	codeText(c, &text)
+
 	if c.Decoding() {
-		e.kinds, e.Text = "", text
-		if e.Code == CodeStorage {
+		e.kinds, e.Index, e.Text = "", "", text
+		if index, rest, ok := strings.Cut(text, "\x00"); e.Code == CodeUnique && ok && index != "" {
+			e.Index, e.Text = index, rest
+		} else if e.Code == CodeStorage {
 			e.kinds, e.Text = errkind.Split(text)
 		}
 	}
 	codeText(c, &e.Hint)
-
-	if e.Code == CodeUnique {
-		codeText(c, &e.Index)
-	} else if c.Decoding() {
-		e.Index = ""
-	}
 }

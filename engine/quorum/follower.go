@@ -287,7 +287,8 @@ func (f *Follower) group(number uint32) *followed {
 // was given out is at or above the last one below any point that is asked for.
 func (f *Follower) source(number uint32) source {
 	g := f.group(number)
-	return source{group: number, members: &g.members, point: func() (at, need wal.LSN) { return f.given, f.groups[number].need }}
+	point := func() (at, need wal.LSN) { return f.given, f.groups[number].need }
+	return source{group: number, members: &g.members, isEmpty: g.need == 0, point: point}
 }
 
 // ReadPage asks one segment for the page as of at.

@@ -42,6 +42,8 @@ type source struct {
 	scl     func(member.Node) wal.LSN // nil: not known, ask anybody
 	only    []member.Node             // nobody else; nil: no matter
 	bound   time.Duration             // give up after so long; 0: never
+	// isEmpty says that the group has no entry yet, and so no page. Its segments may not even exist.
+	isEmpty bool
 	// point is the newest point that can be read, and the end of the group's
 	// last entry at or below it: an idle group never gets any further.
 	point func() (at, need wal.LSN)
@@ -73,6 +75,10 @@ func newReader(m host.Machine, cfg *Config, port *wire.Port, nodes []host.Addr) 
 
 // page blocks for a page as of at; 0: as it is now.
 func (r *reader) page(s source, id page.ID, at wal.LSN, p *page.Page) error {
+	if s.isEmpty {
+		return fmt.Errorf("%w: %v", engine.ErrNoPage, id)
+	}
+
 	k := r.take(wire.GotPage, id)
 	k.to = p
 	defer r.give(k)
@@ -87,6 +93,10 @@ func (r *reader) page(s source, id page.ID, at wal.LSN, p *page.Page) error {
 
 // size blocks for how many of the count blocks from first on there are.
 func (r *reader) size(s source, first page.ID, count uint32, at wal.LSN) (uint32, error) {
+	if s.isEmpty {
+		return 0, nil
+	}
+
 	k := r.take(wire.GotSize, first)
 	defer r.give(k)
 	err := r.ask(s, k, &wire.Message{Kind: wire.GetSize, Group: s.group, Page: first, Count: count}, at)

@@ -20,12 +20,17 @@ var errNoSpare = errors.New("quorum: no spare storage node answers")
 
 // planRebuild chooses spares for a group, and fails if there are too few. It leaves a group with a write quorum unchanged.
 func (w *Writer) planRebuild(members member.Group) (p rebuildPlan, ok bool) {
-	if members.Write(w.isUp) {
+	// A replacement may answer and still never be filled, so a group must not depend on one.
+	changes := members.Changes()
+	isEstablished := func(n member.Node) bool {
+		return w.isUp(n) && !slices.ContainsFunc(changes, func(c member.Change) bool { return c.Fresh.Node == n })
+	}
+	if members.Write(isEstablished) {
 		return rebuildPlan{members, members, members}, true
 	}
 
 	p.reverted = members
-	for _, c := range members.Changes() {
+	for _, c := range changes {
 		p.reverted, _ = p.reverted.Revert(c.Fresh.Node) // it is a replacement
 	}
 

@@ -13,10 +13,10 @@ import (
 	"tornpage/internal/testtier"
 )
 
-// The script of the teaching page prints the images of the first and second update after a checkpoint.
+// The script of the exercise prints the images of the first and second update after a checkpoint.
 func TestLectureCountsImagesAsPostgreSQLDoes(t *testing.T) {
 	testtier.FullOnly(t)
-	page, err := os.ReadFile("../../docs/teaching.md")
+	page, err := os.ReadFile("../../docs/labs/exercises.md")
 	require.NoError(t, err)
 	script := string(regexp.MustCompile("(?s)```sql file=images.sql\r?\n(.*?)```").FindSubmatch(page)[1])
 

@@ -45,7 +45,8 @@ func (v *volume) canRebuild(impaired faults.Impaired) bool {
 	})
 }
 
-// memberships returns the nodes of each group, including those that are joining. Before the volume exists, any node but a spare may be among them.
+// memberships returns the nodes of each group. While one is being replaced, there is a list with it and one with its successor.
+// Before the volume exists, any node but a spare may be among them.
 func (v *volume) memberships() (groups [][]string) {
 	cfg := &v.settings.quorum
 	if v.protocol == nil || len(v.protocol.volume.groups) == 0 {
@@ -53,11 +54,13 @@ func (v *volume) memberships() (groups [][]string) {
 	}
 
 	for _, g := range v.protocol.volume.groups {
-		var names []string
-		for _, m := range g.shown.members.Members() {
-			names = append(names, cfg.Node.Nodes[m.Node])
+		for _, set := range g.shown.members.Sets {
+			var names []string
+			for _, m := range set {
+				names = append(names, cfg.Node.Nodes[m.Node])
+			}
+			groups = append(groups, names)
 		}
-		groups = append(groups, names)
 	}
 	return groups
 }

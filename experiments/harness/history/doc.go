@@ -1,5 +1,5 @@
 // Package history reads the histories that other tools record, checks them and draws
-// counterexamples. It implements "tornpage check"; docs/checks.md has an example.
+// counterexamples. It implements "tornpage check"; docs/tools/histories.md has an example.
 //
 // formats.go turns a file into events, whose fields value.go parses. times.go orders them
 // and operations.go pairs them. registers.go builds the input of package checkers,

@@ -28,7 +28,7 @@ type serviceChecker struct {
 // servicePeriod is a time in which no fault begins or ends.
 type servicePeriod struct {
 	from        time.Duration
-	hasFaults   bool
+	faults      []faults.Action
 	isTemporary bool // one of them will end by itself
 	isOwed      bool // the design declares that it serves through them
 	repair      time.Duration
@@ -75,8 +75,8 @@ func (s *serviceChecker) faultsChanged() {
 	}
 
 	// Creating a database may need every server, so nothing is owed before it has served once.
-	next.hasFaults = len(active) > 0
-	if next.hasFaults && !x.inj.Quiet() && x.AnyClientCommitted(0, next.from) {
+	next.faults = active
+	if len(active) > 0 && !x.inj.Quiet() && x.AnyClientCommitted(0, next.from) {
 		next.repair, next.isOwed = x.Availability.Covers(active, faults.OnSim{World: x.World}.Under)
 	}
 	s.period = next
@@ -151,6 +151,11 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 	// On an idle database, two conflicts can lie far apart.
 	isInsistent := streak.attempts >= suspiciousFailures || streak.waited >= s.bound()/2
 	if end-streak.from > s.bound() && isInsistent && s.stall == nil {
+		// What is covered can depend on the servers' roles. A segment may have begun to move to a node that had just hung.
+		if _, p.isOwed = s.x.Availability.Covers(p.faults, faults.OnSim{World: s.x.World}.Under); !p.isOwed {
+			return
+		}
+
 		what := [...]string{"no write committed", "the writer answered no read", "no client reached the writer"}[kind]
 		s.stall = &checkers.Verdict{Check: "service", Result: checkers.Broken, Evidence: checkers.Evidence{Event: int64(s.x.World.Event())},
 			What: fmt.Sprintf("%s from %v to %v: longer than %v, although the design declares that it serves through the faults that lasted from %v",
@@ -176,7 +181,7 @@ func (s *serviceChecker) needsWork() bool {
 	// The first commits can succeed before a buffer has filled up or a lease has expired.
 	const enoughCommits = 10
 	hasServed := (p.commits >= enoughCommits || s.x.Settings.Writes == 0) && p.streaks[readRequest].attempts == 0
-	isHopeless := s.stall != nil || p.hasFaults && !p.isOwed
+	isHopeless := s.stall != nil || len(p.faults) > 0 && !p.isOwed
 	switch {
 	case isHopeless:
 	case p.isOwed && !hasServed:

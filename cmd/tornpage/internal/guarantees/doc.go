@@ -16,7 +16,9 @@
 //   - stalls: The data was kept, but no server could serve it.
 //   - unbroken: It is not promised, yet no run violated it. Either the promise or the search is too weak.
 //
-// The rows that are modelled on PostgreSQL's streaming replication are compared with the stored results of package postgres.
+// The rows that are modelled on PostgreSQL's streaming replication are compared with the stored results of package postgres,
+// which ".ci/soak postgres" repeats. The real servers were killed, so their page caches survived, and durability after
+// a crash could not be confirmed. A broken cell that they confirm has the same cause on both.
 //
 // The table depends on the seeds alone, and not on the number of jobs.
 //

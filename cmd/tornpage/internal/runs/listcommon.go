@@ -11,7 +11,7 @@ import (
 var usualSettings = []string{
 	"clients", "ops", "keys", "writes", "think", "timeout",
 	"demand", "fpw", "synchronous-commit", "checksums", "protection", "disk.sector", "pool.pages", "restart.delay",
-	"standby.sync", "standby.promote", "quorum.scheme", "quorum.nodes", "quorum.replicas", "quorum.spares", "cluster.instances",
+	"standby.sync", "standby.promote", "quorum.scheme", "quorum.replicas", "quorum.spares", "cluster.instances",
 	"lake.safekeepers", "lake.pageservers", "ndb.groups", "ndb.replicas", "ndb.gcp", "cache.mode", "cache.proxies",
 }
 
