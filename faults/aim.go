@@ -11,7 +11,7 @@ import (
 const opsPerAimedCrash = 16
 
 // hardToHit are the kinds of fault that often miss even when they are aimed, and so get a second chance.
-var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup}
+var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup, KindMisdirectRead}
 
 // AddAimedFaults adds brief faults to a plan of Correlated, each at a moment at which it is sure to take
 // effect. It also ends the faults once the clients are done, because an idle cluster costs much and shows little.
@@ -59,6 +59,7 @@ func (g *generator) aim(k Kind) {
 		// A design tolerates damage on few disks at a time, and the episodes have usually spent that on other kinds.
 		if slices.ContainsFunc(g.budget.Claims, func(c Claim) bool { return c.AtOnce > 0 && slices.Contains(c.Kinds, k) }) {
 			g.plan.Steps = slices.DeleteFunc(g.plan.Steps, func(s Step) bool { return Damages(s.Action) })
+			g.misdirectAtRestart()
 		}
 		g.aimAtDisks(sim.MarkIORead, DiskFaults{MisdirectRead: Million})
 	case KindEIOWrite:
@@ -109,6 +110,18 @@ func (g *generator) aimAtDisks(call string, f DiskFaults) {
 		g.anchor.Count = g.count(8)
 		g.failDisks(g.brief(), fault)
 	}
+}
+
+// misdirectAtRestart cuts a storage server's power, and misdirects the reads of its recovery. With a warm cache it would hardly read.
+func (g *generator) misdirectAtRestart() {
+	if len(g.storage) == len(g.spares) {
+		return
+	}
+
+	g.subject = oneOf(g, except(g.storage, g.spares...)...)
+	down := g.brief()
+	g.add(0, down, PowerOff{g.machineOf(g.subject)})
+	g.failDisks(down+maxFaultTime/10, func(d DiskName) Action { return Disk{d, DiskFaults{MisdirectRead: Million}} })
 }
 
 // failAwaitedReads fails single reads for which other tasks are waiting.

@@ -135,17 +135,17 @@ func TestCompletionOffersPlans(t *testing.T) {
 }
 
 func TestListStartsWithNames(t *testing.T) {
-	stdout, _ := expectExit(t, app.ExitClean, "list quorum/register --set quorum.spares=0 --set quorum.rebuild=0s")
+	stdout, _ := expectExit(t, app.ExitClean, "list quorum/register")
 	lines := strings.Split(stdout, "\n")
 	require.Less(t, len(lines), 80)
 	require.Regexp(t, `(?s)db +db-m +a.*s6 +s6-m +\w +s6-m/\w+.*quorum.gap\*`, strings.Join(lines[:40], "\n"))
 	require.Contains(t, stdout, "quorum.scheme")
 	require.NotContains(t, stdout, "cost.cpu")
+	require.Regexp(t, `(?s)s9-m.*repair-m.*rebuild.filling`, stdout)
+
+	stdout, _ = expectExit(t, app.ExitClean, "list quorum/register --set quorum.spares=0 --set quorum.rebuild=0s")
 	require.NotContains(t, stdout, "s7-m")
 	require.NotContains(t, stdout, "rebuild.filling")
-
-	stdout, _ = expectExit(t, app.ExitClean, "list quorum/register")
-	require.Regexp(t, `(?s)s9-m.*repair-m.*rebuild.filling`, stdout)
 
 	stdout, _ = expectExit(t, app.ExitClean, "list quorum/register --set quorum.nodes=12 --json")
 	var listed struct{ Scenarios []runs.ScenarioJSON }

@@ -31,6 +31,9 @@ type flight struct {
 func (s *Store) Flush() error {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
+	s.beginWait()
+	defer s.endWait()
+
 	if s.dir.unknown {
 		// What an earlier Flush has placed is in the index, so this covers it. And
 		// no slot may be taken before: the directory on the disk may name it.
@@ -87,6 +90,7 @@ func (s *Store) begin() {
 func (s *Store) writePages() error {
 	f, wrote := &s.flight, false
 	for i := 0; i < len(f.work); {
+		s.progressAt = s.m.Now()
 		first, next := s.fill(i)
 		i = next
 		if len(f.run) == 0 {

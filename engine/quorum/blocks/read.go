@@ -69,6 +69,9 @@ func (s *Store) readShared(k Key, id int32, p *page.Page) (same bool, err error)
 // read reads the version in the slot of an entry. If the entry does not name the
 // slot any more, or the page is in memory, same is false and p means nothing.
 func (s *Store) read(k Key, id int32, p *page.Page) (same bool, err error) {
+	s.beginWait()
+	defer s.endWait()
+
 	was := s.index.entries[id]
 	for range readTries {
 		s.m.Charge(host.WorkPageChecksum, 1)

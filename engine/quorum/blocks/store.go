@@ -3,6 +3,7 @@ package blocks
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"tornpage/engine/errkind"
 	"tornpage/engine/host"
@@ -62,9 +63,28 @@ type Store struct {
 	dir      directory
 	flushed  uint64 // the number of the last batch that is durable
 
+	waiting    int           // reads and flushes that are under way
+	progressAt time.Duration // when the disk last answered one, or the first began
+
 	scrub    []Key // what is left of the present pass, sorted
 	scrubbed page.Page
 }
+
+// Stalled returns for how long the disk has left the present reads and flushes without an answer.
+func (s *Store) Stalled() time.Duration {
+	if s.waiting == 0 {
+		return 0
+	}
+	return s.m.Now() - s.progressAt
+}
+
+func (s *Store) beginWait() {
+	if s.waiting++; s.waiting == 1 {
+		s.progressAt = s.m.Now()
+	}
+}
+
+func (s *Store) endWait() { s.waiting, s.progressAt = s.waiting-1, s.m.Now() }
 
 // Flushed is the number of the last Flush that changed what the disk has. It survives;
 // if it is lower after Open, the pages have gone back.

@@ -1,14 +1,20 @@
 package node
 
 import (
+	"time"
+
 	"tornpage/engine/host"
 	"tornpage/engine/quorum/wire"
 )
 
+// pageDiskTimeout is how long the disk of pages may stall before the node stops answering probes.
+// Such a node still logs, but can neither catch up nor serve most pages.
+const pageDiskTimeout = 500 * time.Millisecond
+
 // answerProbe reports the node's state without promising anything. The answer waits for
 // the hot log, so that a node with a stalled disk counts as silent.
 func (n *node) answerProbe(from host.Addr, m *wire.Message) {
-	if n.recall.lost {
+	if n.recall.lost || n.pages.Stalled() > pageDiskTimeout {
 		return
 	}
 	if m.Epoch != 0 && m.Epoch == n.epoch {

@@ -112,7 +112,8 @@ func (n *node) install(from host.Addr, m *wire.Message) {
 	// A writer that is still opening has read what this node had when it promised
 	// itself; if the promise is lost, it was another disk that it read.
 	unread := m.Status == wire.Unknown || m.Epoch > n.epoch && m.VDL < First(m.Epoch)
-	if rival || m.Epoch > n.epoch {
+	isNewPromise := rival || m.Epoch > n.epoch
+	if isNewPromise {
 		n.follow(m)
 		n.promise()
 	}
@@ -131,7 +132,10 @@ func (n *node) install(from host.Addr, m *wire.Message) {
 	if renewed {
 		if unread && s.annulled(m.History) {
 			// The status Behind restarts the takeover (rule V8), which can read this node only once
-			// its log is durable (rule G1). With a stalled disk, the restarts would never end.
+			// its log is durable (rule G1). With a stalled or full disk, the restarts would never end.
+			if isNewPromise && m.Status == wire.Unknown {
+				n.refusedAt = n.log.End()
+			}
 			if n.refusedAt > n.log.Durable() {
 				n.refuse(from, m, wire.Unknown)
 				return

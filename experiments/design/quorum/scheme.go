@@ -19,8 +19,7 @@ const (
 var schemePattern = regexp.MustCompile(`^(\d)/(\d)(?:\+read(\d))?$`)
 
 func readScheme(v *scenario.Values) member.Scheme {
-	field := v.Config(schemeKey, "a write needs W of N copies (3 to 6), and a recovery R, by default N-W+1 but at most W; unsafe unless W+R > N; "+
-		"full+tail: three copies with pages, three with WAL only").Sometimes(fullAndTailName, "3/4", "2/3", "3/3", "5/6")
+	field := v.Config(schemeKey, "W/N or W/N+readR: the write and read quorums of 3 to 6 copies; full+tail: three of six hold only WAL").Sometimes(fullAndTailName, "3/4", "2/3", "3/3", "5/6")
 	return setting.Parsed(field, member.FourOfSix, schemeForms, parseScheme)
 }
 

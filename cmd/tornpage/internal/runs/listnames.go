@@ -32,7 +32,7 @@ func namesOf(sc experiments.Scenario, p faults.Plan) (*namesJSON, error) {
 
 // print lists the names. required are the marks that a hunt must reach.
 func (n *namesJSON) print(a *app.App, required []string) {
-	const clientRows = 4
+	const clientRows = 1
 	clients, hidden := 0, ""
 	t := app.NewTable("  process", "machine", "zone", "disks")
 	for _, m := range n.Machines {
