@@ -59,6 +59,8 @@ var serverActions = map[string]string{
 	"standby.cleared":               "discarded its data: it had lost a disk",
 	"commit.unconfirmed":            "committed without its standby: the wait was cancelled",
 	"volume.copied":                 "got rebuilt from another copy of the volume",
+	"volume.degraded":               "continued in one zone: it recorded the other as stale, which cannot take over",
+	"volume.rejoined":               "used both zones again",
 	"quorum.member-suspected":       "began to replace a segment: its storage node did not answer",
 	"quorum.member-returned":        "kept a segment: its storage node answered again",
 	"quorum.member-replaced":        "replaced a segment with one on another node",

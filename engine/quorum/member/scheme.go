@@ -28,7 +28,7 @@ func NewScheme(members, write, read int) (Scheme, error) {
 		return 0, fmt.Errorf("a group has %d to %d copies, not %d", minMembers, maxMembers, members)
 	}
 	if min(write, read) < 1 || max(write, read) > members {
-		return 0, fmt.Errorf("a quorum of %d copies has 1 to %[1]d of them", members)
+		return 0, fmt.Errorf("a quorum of %d copies has 1 to %[1]d of them, but a write would need %d and a read %d", members, write, read)
 	}
 
 	for s := range FullAndTail {

@@ -136,6 +136,7 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	t.WAL.Decode = hotlog.AppendBodies
 	t.Dependencies = []scenario.Dependency{
 		{Role: "safekeeper", Nodes: d.cfg.Safekeepers, Needed: 2, Copies: 3},
+		{Role: "pageserver", Nodes: d.cfg.Pageservers, Needed: 1, Copies: 1},
 		{Role: "object store", Nodes: []string{storeName}, Needed: 1, Copies: 1},
 	}
 

@@ -14,7 +14,8 @@ type Finding struct {
 	name     string // the same in every run that has such a thing
 	spans    []span // its occurrences
 	isLength bool   // its size is a duration, and not a count
-	servers  int    // how many servers had the event, if several did
+
+	parts []string // if several servers had the event: the name of each one's own finding
 }
 
 // Episode is occurrences of a Finding that follow each other closely, with no new fault among them.
@@ -137,10 +138,21 @@ func (f *Finding) causeOf(spans ...span) (all *Cause) {
 	return all
 }
 
+// occurrencesIn returns the finding's occurrences in a rerun. The same event on another server is not among them.
+func (f *Finding) occurrencesIn(rerun Effects) (all []span) {
+	if f.parts == nil {
+		return rerun[f.name]
+	}
+	for _, name := range f.parts {
+		all = append(all, rerun[name]...)
+	}
+	return all
+}
+
 // ShareIn returns how much of the episode a rerun has, from 0 to 1.
 func (e *Episode) ShareIn(rerun Effects) float64 {
 	// A stall that is still in its place is measured there, so that a longer end does not make up for a later start.
-	occurrences, window := rerun[e.finding.name], e.window
+	occurrences, window := e.finding.occurrencesIn(rerun), e.window
 	if e.finding.isLength && slices.ContainsFunc(occurrences, func(s span) bool { return s.overlap(e.span) > e.length()/4 }) {
 		window = e.span
 	}
@@ -171,7 +183,7 @@ func (e *Episode) RemainderIn(rerun Effects) float64 {
 
 // Margin returns by what share an episode must shrink to be clearly smaller. The package comment has the rule.
 func (e *Episode) Margin() float64 {
-	if n := e.finding.servers; n > 0 && e.times == n { // the statement names each, so one fewer is a clear difference
+	if n := len(e.finding.parts); n > 0 && e.times == n { // the statement names each, so one fewer is a clear difference
 		return 0.5 / float64(n)
 	} else if !e.finding.isLength {
 		return 1

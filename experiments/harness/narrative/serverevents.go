@@ -78,7 +78,7 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 	return all
 }
 
-// observeEvent returns the finding that reruns must repeat. If only one server had the event, it must be that one again.
+// observeEvent returns the finding that reruns must repeat. The same servers must have the event again.
 // The reason may differ: one torn page fails a checksum under one seed, and redo under another.
 func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Finding) {
 	timesOf := func(server string) (spans []span) {
@@ -87,7 +87,7 @@ func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Findin
 				if i == len(other.times)-1 {
 					s.to = max(s.to, min(other.restart, d.cutAt)) // an exit lasts until the restart
 				}
-				if other.what == e.what && other.step == 0 && (server == "" || other.by[i] == server) {
+				if other.what == e.what && other.step == 0 && other.by[i] == server {
 					spans = append(spans, s)
 				}
 			}
@@ -95,12 +95,15 @@ func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Findin
 		return spans
 	}
 
+	var parts []string
+	var spans []span
 	for _, server := range e.servers {
 		own = d.count(server+" "+e.what, timesOf(server))
+		parts, spans = append(parts, own.name), append(spans, own.spans...)
 	}
-	if ofAll := d.count(e.what, timesOf("")); len(e.servers) > 1 {
-		ofAll.servers = len(e.servers)
-		return ofAll
+	if len(parts) > 1 {
+		own = d.count(e.what, spans)
+		own.parts = parts
 	}
 	return own
 }

@@ -233,9 +233,10 @@ func (d *facts) pausedFor(server string, s span) (longest time.Duration) {
 }
 
 // restartingFor returns how much of a span a server spent between its restarts and its openings.
+// One that started before the span may merely be waiting for its turn, as a standby does.
 func (d *facts) restartingFor(server string, s span) (total time.Duration) {
 	for _, b := range d.Boots {
-		if b.Process == server && b.Number > 1 && b.OpenedAt != 0 {
+		if b.Process == server && b.Number > 1 && b.OpenedAt != 0 && b.Start.At >= s.from-longestPause {
 			total += s.overlap(span{b.Start.At, d.Log.TimeOf(b.OpenedAt)})
 		}
 	}
