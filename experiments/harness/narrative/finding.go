@@ -200,5 +200,9 @@ func (f *Findings) StepsUntil(e *Episode) []int {
 
 // Precedes reports whether a step had begun when an episode did. A stall counts from the last success, which may be a little earlier.
 func (f *Findings) Precedes(number int, e *Episode) bool {
-	return slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Number == number && s.From <= e.from+longestPause })
+	slack := longestPause / 10 // for a request that was under way
+	if e.finding.isLength {
+		slack = longestPause
+	}
+	return slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Number == number && s.From <= e.from+slack })
 }

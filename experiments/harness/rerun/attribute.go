@@ -66,10 +66,10 @@ func (r *Reruns) findCause(e Effect, steps []int) *narrative.Cause {
 	return r.CompleteCause(e, byAnswer[Needed], except(steps, byAnswer[Needed]...))
 }
 
-// explainsMost reports whether at most half of an episode remains without the steps of its cause, on average over a few seeds.
+// explainsMost reports whether clearly under half of an episode remains without the steps of its cause, on average over a few seeds.
 // Steps that only lengthen a stall a little would otherwise pass for its whole cause.
 func (r *Reruns) explainsMost(cause *narrative.Cause, e *narrative.Episode) bool {
-	return r.remainderWithout(e, cause.Steps()...) <= 0.5
+	return r.remainderWithout(e, cause.Steps()...) <= 0.4
 }
 
 // sparesSuffice reports whether the spare steps of a cause can replace each other. That a step has a similar effect

@@ -30,11 +30,12 @@ type Load struct {
 // loadState is a Load during its run.
 type loadState struct {
 	Load
-	lastStart time.Duration // of the steps that are triggered by time
-	lastEnd   time.Duration // of their faults, as far as the plan fixes it
-	extended  bool          // a client has used up its share too early
-	rerouted  bool          // some operation has gone to the other server
-	endpoints [2]endpoint   // by side
+	lastStart  time.Duration // of the steps that are triggered by time
+	lastEnd    time.Duration // of their faults, as far as the plan fixes it
+	extended   bool          // a client has used up its share too early
+	stepsEnded bool          // they have, and topUpShares has run
+	rerouted   bool          // some operation has gone to the other server
+	endpoints  [2]endpoint   // by side
 }
 
 // AdaptLoad is called before the world is created. It refuses a plan that is too long even for slow clients.
@@ -110,8 +111,12 @@ func (l *loadState) checkLength(operations float64) error {
 }
 
 // extendShare gives a client more operations while steps are pending, once any client has used up its share.
-// A plan whose steps end before that runs exactly as it does with ops set.
+// A plan whose steps end well before that runs exactly as it does with ops set.
 func (x *Checked) extendShare(c *Client) {
+	if x.load.MaxOps > 0 && !x.load.extended && !x.load.stepsEnded && !x.stepsPending() {
+		x.load.stepsEnded = true
+		x.topUpShares()
+	}
 	if x.load.MaxOps == 0 || c.Finished || !x.load.extended && c.Done < c.Ops {
 		return
 	}
@@ -125,9 +130,7 @@ func (x *Checked) extendShare(c *Client) {
 	}
 	x.load.extended = true
 
-	// These operations remain when the faults end, however long the recovery then takes.
-	const recoveryOps, least = 100, 3
-	c.Ops = max(c.Ops, c.Done+max(least, recoveryOps/len(x.Clients)))
+	x.reserveRecoveryOps(c)
 
 	now := max(x.World.Now(), 1)
 	expected := float64(len(x.Recorder.History.Ops)) * float64(max(x.load.lastEnd, now)) / float64(now)
@@ -135,6 +138,27 @@ func (x *Checked) extendShare(c *Client) {
 		x.load.Refuse(faults.LengthError(x.Plan, err))
 		x.Interrupted = true
 		x.World.Stop()
+	}
+}
+
+// recoveryOps is how many operations remain when the faults end, however long the recovery then takes.
+const recoveryOps = 100
+
+func (x *Checked) reserveRecoveryOps(c *Client) {
+	const least = 3
+	c.Ops = max(c.Ops, c.Done+max(least, recoveryOps/len(x.Clients)))
+}
+
+// topUpShares gives the clients more operations if all of them have nearly used up their shares when the steps end.
+func (x *Checked) topUpShares() {
+	remaining := x.remainingOps()
+	if remaining > recoveryOps/2+len(x.Clients) || remaining > x.plannedOps()/4 {
+		return
+	}
+
+	x.load.extended = true
+	for _, c := range x.Clients {
+		x.reserveRecoveryOps(c)
 	}
 }
 

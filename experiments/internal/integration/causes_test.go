@@ -124,6 +124,9 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 		if variation.config != "" {
 			text += "\nconfig " + variation.config
 		}
+		if slices.Contains([]string{"quorum", "failover", "restore"}, design) {
+			text += "\nconfig quorum.spares=0 quorum.rebuild=0s" // spares would replace the first nodes before the last one fails
+		}
 		at, length, stagger := 600+r.IntN(400), 400+r.IntN(600), r.IntN(3)*(50+r.IntN(70))
 		for i, action := range outage {
 			lead := stagger * (len(outage) - 1 - i)

@@ -52,7 +52,7 @@ func drawSteps(r *rand.Rand, promise runner.Promise, start time.Duration) (steps
 
 // TestStepsMeetClientsAtAnyTime moves generated plans of every design from 400 ms to 10 s.
 func TestStepsMeetClientsAtAnyTime(t *testing.T) {
-	const seeds = 4
+	const seeds = 6
 	designs := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Workload().Name != "register" })
 	compared := 0
 

@@ -124,7 +124,7 @@ func TestLateHeartbeatsAreAStall(t *testing.T) {
 	require.NoError(t, err)
 
 	m := measureWithOptions(t, string(text), run.Options{})
-	require.Contains(t, m.Stall.Unhealthy, "keeps exiting", "%v", checkers.Worst(m.Verdicts))
+	require.Regexp(t, "keeps? exiting", m.Stall.Unhealthy, "%v", checkers.Worst(m.Verdicts))
 }
 
 func TestRepeatedFailoverWarns(t *testing.T) {

@@ -126,7 +126,7 @@ func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 	testtier.FullOnly(t) // a few saturated seeds have most of the grouped commits
 	sc, err := experiments.Find("quorum/register")
 	require.NoError(t, err)
-	totals, err := search.Hunt{Scenario: sc.Harness(), From: 1, Seeds: 100, Strategy: search.Correlated{}}.Run(t.Context())
+	totals, err := search.Hunt{Scenario: sc.Harness(), From: 1, Seeds: 300, Strategy: search.Correlated{}}.Run(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, totals.Failures)
 	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())
