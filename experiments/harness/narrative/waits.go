@@ -119,7 +119,12 @@ func (d *facts) describeServer(server string, s span, isCommit bool, toldEvents 
 	if w, ok := d.longestWait(server, s, func(w Wait) bool { return w.Kind == LockWait && isOfFlow(w) }); ok {
 		clauses = append(clauses, fmt.Sprintf("%q waited for a lock (%s) behind %q", w.Statement, w.Event, w.Holder))
 	}
-	w, ok := d.longestWait(server, s, func(w Wait) bool { return w.Kind != LockWait && w.Kind < WALDiskBusy && isOfFlow(w) })
+
+	// Most requests may queue behind one that waits for a disk or another server, and that wait leads further.
+	w, ok := d.longestWait(server, s, func(w Wait) bool { return LockWait < w.Kind && w.Kind < WALDiskBusy && isOfFlow(w) })
+	if !ok {
+		w, ok = d.longestWait(server, s, func(w Wait) bool { return w.Kind == InternalWait && isOfFlow(w) })
+	}
 	if !ok || toldEvents[w.Event] {
 		return clauses, involvesPeers
 	}
