@@ -57,28 +57,28 @@ func (f *File) setSize(size int64) {
 
 // settleSize makes the newest size up to a cut the persisted one.
 func (f *File) settleSize(cut Version) {
-	k, smallest := 0, int64(MaxFile)
-	for k < len(f.sizes) && f.sizes[k].version <= cut {
-		f.synced = f.sizes[k].size
-		smallest = min(smallest, f.synced)
-		k++
+	k := 0
+	for ; k < len(f.sizes) && f.sizes[k].version <= cut; k++ {
+		change := f.sizes[k]
+		if f.cut { // any change may follow a truncation that setSize has dropped from the list
+			f.freeSectorsFrom(change.size, change.version)
+		}
+		f.synced = change.size
 	}
 	f.sizes = f.sizes[:copy(f.sizes, f.sizes[k:])]
-
-	if f.cut && k > 0 {
-		f.freeSectorsFrom(smallest)
-	}
 }
 
 // freeSectorsFrom discards the persisted bytes of the whole sectors behind a truncation that has
 // become durable. A failed sync may have dropped the zeros that were to replace those bytes, but a
 // file system frees their blocks, so they cannot return when the file grows again.
-func (f *File) freeSectorsFrom(size int64) {
+func (f *File) freeSectorsFrom(size int64, truncation Version) {
 	p := &f.d.pool
 	for _, sectors := range [...]list{f.dirty, f.ghosts} {
 		for i := sectors.head; i != 0; i = p.pendings[i].next {
-			if q := &p.pendings[i]; int64(q.sector)<<f.d.geo.shift >= size {
-				p.versions[q.base].zero = true
+			// What was written after the truncation, and has been written back since, stays.
+			q := &p.pendings[i]
+			if persisted := &p.versions[q.base]; int64(q.sector)<<f.d.geo.shift >= size && persisted.until <= truncation {
+				persisted.zero = true
 			}
 		}
 	}
