@@ -38,7 +38,7 @@ var diskDescriptor = &descriptor[Disk]{
 		{kind: KindLostSync, name: "lost-sync", counters: []string{"disk.lost-sync"}, damages: true},
 		{kind: KindEIORead, name: "eio-read", counters: []string{"disk.eio-read"}, tolerated: true},
 		{kind: KindEIOWrite, name: "eio-write", counters: []string{"disk.eio-write"}, tolerated: true},
-		{kind: KindMisdirectRead, name: "misdirect-read", counters: []string{"disk.misdirect-read"}},
+		{kind: KindMisdirectRead, name: "misdirect-read", counters: []string{"disk.misdirect-read"}, damages: true},
 		{kind: KindMisdirectWrite, name: "misdirect-write", counters: []string{"disk.misdirect-write"}, damages: true},
 		{kind: KindFull, name: "full", counters: []string{"disk.full"}, tolerated: true},
 		{kind: KindStall, name: "stall", counters: []string{"disk.stall"}, tolerated: true},

@@ -92,7 +92,7 @@
 //	eio-write        RATE        the write fails, nothing is stored          device   for              A
 //	full             -           nothing can grow                            device   for              A
 //	rot              COUNT       bits of persisted sectors flip              device   never            Q1, K1
-//	misdirect-read   RATE        another sector is returned                  device   for              Q1, K1
+//	misdirect-read   RATE        another sector is returned                  device   for; harm stays  Q1, K1
 //	misdirect-write  RATE        lands on another sector                     device   for; harm stays  none
 //	stall            -           every call waits for the end of the stall   device   for              A
 //	lose             -           everything is gone, an empty disk is there  device   never            Q1, K1

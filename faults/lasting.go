@@ -155,6 +155,7 @@ func slowness(f DiskFaults) Impairment {
 }
 
 // Damages reports whether an action leaves a disk with wrong or missing data, also after it has ended.
+// A misdirected read does: a server takes it for damage, and may discard its copy.
 func Damages(a Action) bool { return slices.ContainsFunc(a.Kinds(), Kind.damages) }
 
 // AddLastingFaults adds faults without an end to a plan of Correlated, all within what the design declares.

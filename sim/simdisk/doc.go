@@ -60,7 +60,7 @@
 //	     Its versions, and a file's sizes, are in the order of their writes.
 //	D12  A file is freed only when no name, pending name operation or handle has it.
 //	     Its blocks count against the capacity once.
-//	D13  A misdirected call lands whole pages away, inside its file.
+//	D13  A misdirected call begins whole pages away, inside its file.
 //
 // # Not promised
 //
@@ -107,7 +107,7 @@
 //	lost-write           acknowledged, and what it changed never stored: visible
 //	                     as after D4
 //	misdirect-read       the bytes come from elsewhere in the file, whole pages
-//	                     (8 KiB) away
+//	                     (8 KiB) away; zeros follow the end of the file
 //	misdirect-write      lost-write, and the sectors land whole pages away
 //	rot                  bits of a persisted sector flip
 //	full                 nothing can grow

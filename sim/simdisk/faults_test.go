@@ -184,6 +184,11 @@ func TestMisdirectedRead(t *testing.T) {
 	d.Set(MisdirectRead, Rate{PPM: million})
 	require.Equal(t, "x", firstOf(t, one), "a file of one page has no other")
 	require.Equal(t, uint64(100), d.Stats().Struck[MisdirectRead])
+
+	whole := make([]byte, 4*PageSize)
+	_, err := f.ReadAt(whole, 0)
+	require.NoError(t, err)
+	require.Equal(t, "bcd\x00", string([]byte{whole[0], whole[PageSize], whole[2*PageSize], whole[3*PageSize]}))
 }
 
 func TestMisdirectedWrite(t *testing.T) {

@@ -11,7 +11,12 @@ func (f *File) readFaults(off int64, n int) (int64, error) {
 	if d.strikes(EIORead, f.id, f.reads) {
 		return 0, f.fail("read", off, host.ErrIO)
 	}
-	if victim, ok := f.victim(off, n, f.reads); ok && d.strikes(MisdirectRead, f.id, f.reads) {
+
+	victim, ok := f.victim(off, n, f.reads)
+	if !ok { // a log is often read in one call, which leaves no other place of that size
+		victim, ok = off+PageSize, n > 0 && off+PageSize < f.size
+	}
+	if ok && d.strikes(MisdirectRead, f.id, f.reads) {
 		return victim, nil
 	}
 	return off, nil
