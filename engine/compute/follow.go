@@ -2,6 +2,7 @@ package compute
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"tornpage/engine"
@@ -222,6 +223,18 @@ func (e *Engine) handle(old *table.Table, n entry, changed wal.LSN) *table.Table
 		}
 	}
 	return table.Open(e.env(), n.def, n.rels, e.cfg.Tables)
+}
+
+// keepTable notes that the session's transaction uses a table. It fails if the transaction has used
+// another one of that name: no lock on a replica keeps the writer from dropping a table and making it anew.
+func (s *Session) keepTable(t *table.Table) error {
+	for _, earlier := range s.touched {
+		if name := t.Def().Name; earlier.t.Rel() != t.Rel() && earlier.t.Def().Name == name {
+			return fmt.Errorf("%w: %q was dropped during this transaction", table.ErrGone, name)
+		}
+	}
+	s.touch(t, 0, 0, 0)
+	return nil
 }
 
 // readOnly refuses what a replica cannot do.

@@ -16,6 +16,9 @@ func (s *Session) statement(st *db.Stmt, out *db.Results) error {
 	if st.Kind == db.LockTable && err != nil {
 		return nil
 	}
+	if err == nil && s.e.reader {
+		err = s.keepTable(t)
+	}
 	if err != nil {
 		return err
 	}
