@@ -26,8 +26,9 @@
 // # Not promised
 //
 //   - That no read is cancelled: not those that began before this boot of the writer
-//     knew the replica, nor what N2 and N3 let go. What is removed all the same, the
-//     replica settles (package replica, rule L5).
+//     knew the replica, nor what N2 and N3 let go, nor those of a replica that restarts
+//     at an older LSN than it had reported. What is removed all the same, the replica
+//     settles (package replica, rule L5).
 //   - That somebody who sends datagrams is a replica: checksums find damage only.
 //
 // # Departures from PostgreSQL

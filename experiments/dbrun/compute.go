@@ -143,7 +143,7 @@ func (x *Run) Replica(m host.Machine, f engine.Follower) error {
 	c.Opened = x.Env.ReplicaOpened(m)
 	c.Waited = func(rec, oldest wal.LSN) {
 		// The feedback of an earlier boot has released the row versions of older snapshots.
-		if isRewound := x.Env.LikePostgres && oldest < x.Replicas[m.Name()].receivedEarlier; !isRewound {
+		if isRewound := oldest < x.Replicas[m.Name()].receivedEarlier; !isRewound {
 			x.Observer.ReplicaWaited(m.Name(), rec, oldest)
 		}
 	}

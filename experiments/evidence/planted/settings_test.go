@@ -64,6 +64,20 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			at 2s quiet`, "wal-held broken"},
 		{"standby-reports-before-sync", savedPlan(t, "streaming/register/former-writer-has-the-same-wal.plan"), "synced broken"},
 
+		// A replica's restart excuses only the snapshots that are older than what it had received.
+		{"needed-index-page-used-again", `tornpage plan 1
+			scenario lake/bank clients=8
+			config feedback.every=2ms
+			seed 10
+			at 100ms for 5ms kill replica`, "needs broken"},
+
+		// Segments move while nodes hang, which can excuse a stall. So can a misdirected read, but only as a fault of its own node.
+		{"probe-ignores-stalled-disk", savedPlan(t, "quorum/register/hung-replacement.plan"), "service broken"},
+		{"read-waits-for-one", `scenario quorum/register clients=16 keys=2000 think=1ms ops=1200 writes=80 timeout=2s
+			config pool.pages=16 disk.sync=8ms
+			at 200ms for 100ms disk s1-m/pages misdirect-read
+			at 400ms for 800ms pause s1`, "service broken"},
+
 		// These two also show that the report of a wrong read names the server and the WAL record.
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
 		{"standby-trusts-killed-entries", slowReplicaReads("tree.items=0 checkpoint.records=10"), `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},
