@@ -55,13 +55,18 @@ func errorOf(err error) *db.Error {
 		return e
 	}
 	for _, c := range codes {
-		if errors.Is(err, c.err) {
-			e = db.Errorf(c.code, c.hint, "%s", strings.TrimPrefix(err.Error(), c.code.String()+": "))
-			if unique, ok := errors.AsType[table.UniqueError](err); ok {
-				e.Index = unique.Index
-			}
-			return e
+		if !errors.Is(err, c.err) {
+			continue
 		}
+		if c.code == db.CodeRequest {
+			return db.RequestError(err, c.hint)
+		}
+
+		e = db.Errorf(c.code, c.hint, "%s", strings.TrimPrefix(err.Error(), c.code.String()+": "))
+		if unique, ok := errors.AsType[table.UniqueError](err); ok {
+			e.Index = unique.Index
+		}
+		return e
 	}
 	return db.StorageError(err, "look at the server's log")
 }

@@ -67,7 +67,7 @@ func (c *Conn) Do(b *Batch) (*Results, error) {
 		return nil, c.lose(Aborted, WhyNotSent, c.broken)
 	}
 	if err := b.Validate(); err != nil {
-		return nil, &Error{Code: CodeRequest, Text: err.Error()}
+		return nil, RequestError(err, "")
 	}
 	for i := 0; c.AsyncCommit && i < len(b.Stmts); i++ {
 		b.Stmts[i].Async = kindFields[b.Stmts[i].Kind].may&fAsync != 0

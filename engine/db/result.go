@@ -55,7 +55,7 @@ type Error struct {
 
 	Index string // with CodeUnique: the index that has the key already, if that is known
 
-	kinds errkind.Set // of the cause of a StorageError
+	kinds errkind.Set // of the cause of a StorageError or a RequestError
 }
 
 // Errorf makes an Error.
@@ -68,6 +68,11 @@ func StorageError(cause error, hint string) *Error {
 	return &Error{Code: CodeStorage, Text: cause.Error(), Hint: hint, kinds: errkind.Of(cause)}
 }
 
+// RequestError is like StorageError, but has CodeRequest.
+func RequestError(cause error, hint string) *Error {
+	return &Error{Code: CodeRequest, Text: cause.Error(), Hint: hint, kinds: errkind.Of(cause)}
+}
+
 // UniqueViolation makes an Error with CodeUnique. what completes a sentence about the index.
 func UniqueViolation(table, index, what string) *Error {
 	return &Error{Code: CodeUnique, Text: fmt.Sprintf("index %q of table %q %s", index, table, what), Index: index}
@@ -78,6 +83,9 @@ func (e *Error) Kinds() errkind.Set { return e.kinds }
 
 // TooOld reports whether a replica asked the storage for a version that it has discarded.
 func (e *Error) TooOld() bool { return errkind.Is(e, errkind.ErrTooOld) }
+
+// OutOfRange reports whether a value did not fit its type.
+func (e *Error) OutOfRange() bool { return errkind.Is(e, row.ErrRange) }
 
 // Error gives code, text and hint.
 func (e *Error) Error() string {

@@ -107,7 +107,7 @@ func (e *Error) code(c *codec.Codec) {
 		e.kinds, e.Index, e.Text = "", "", text
 		if index, rest, ok := strings.Cut(text, "\x00"); e.Code == CodeUnique && ok && index != "" {
 			e.Index, e.Text = index, rest
-		} else if e.Code == CodeStorage {
+		} else if e.Code == CodeStorage || e.Code == CodeRequest {
 			e.kinds, e.Text = errkind.Split(text)
 		}
 	}

@@ -3,10 +3,11 @@ package row
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"strconv"
+
+	"tornpage/engine/errkind"
 )
 
 // Value is a value of a column. The zero Value is null.
@@ -98,7 +99,7 @@ func nullRank(v Value) int {
 }
 
 // ErrRange says that a number is out of its type's range.
-var ErrRange = errors.New("out of range")
+var ErrRange = errkind.New("out of range")
 
 // Add is v plus delta, numbers of one type. A null on either side gives null;
 // an overflow gives ErrRange, another type ErrType.

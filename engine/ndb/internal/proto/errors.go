@@ -60,14 +60,14 @@ func ClientError(err error) *db.Error {
 	if e, ok := errors.AsType[*db.Error](err); ok {
 		return e
 	}
-	out := db.Error{Code: db.CodeRequest}
+	out := *db.RequestError(err, "")
 	switch e, ok := errors.AsType[Error](err); {
 	case ok:
 		out = errorTexts[e]
 	case errors.Is(err, row.ErrNull):
-		out.Code = db.CodeNotNull
+		out = db.Error{Code: db.CodeNotNull}
 	case errors.Is(err, row.ErrLimit):
-		out.Code = db.CodeLimit
+		out = db.Error{Code: db.CodeLimit}
 	}
 	out.Text = err.Error()
 	return &out

@@ -24,7 +24,7 @@ func NewLocal(s db.Session) Backend { return &local{Session: s} }
 
 func (l *local) Do(batch *db.Batch) (*db.Results, error) {
 	if err := batch.Validate(); err != nil {
-		return nil, &db.Error{Code: db.CodeRequest, Text: err.Error()}
+		return nil, db.RequestError(err, "")
 	}
 	l.results.Reset(0)
 	l.Execute(batch.Stmts, &l.results)

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"strconv"
-	"strings"
 
 	"tornpage/engine/db"
-	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
 )
 
@@ -63,7 +61,7 @@ func translate(err error) *pgerr.Error {
 			e.Detail = cause.Text
 		}
 	case db.CodeRequest:
-		if strings.Contains(cause.Text, row.ErrRange.Error()) {
+		if cause.OutOfRange() {
 			e.Code, e.Message, e.Detail = pgerr.OutOfRange, "integer out of range", cause.Text
 		}
 	case db.CodeUnique:
