@@ -23,7 +23,7 @@ type Brief struct {
 // Brief returns the answer, a table of all arms that tries to fit a width, and the most important notes that fit in so many words.
 func (r *Result) Brief(words, width int) Brief {
 	b := Brief{Answer: r.answer(), Table: r.briefTable(width)}
-	for _, note := range r.briefNotes() {
+	for _, note := range r.briefNotes(b.Table) {
 		if n := len(strings.Fields(note)); n <= words && note != b.Answer {
 			b.Notes, words = append(b.Notes, note), words-n
 		}
@@ -32,7 +32,7 @@ func (r *Result) Brief(words, width int) Brief {
 }
 
 // briefNotes returns the notes in order of importance: damage, what would make the table mislead, the server and the known error.
-func (r *Result) briefNotes() []string {
+func (r *Result) briefNotes(table compare.Table) []string {
 	var premises, untested, lag []string
 	switch {
 	case r.isUnreliable():
@@ -53,14 +53,19 @@ func (r *Result) briefNotes() []string {
 		premises = append(premises, "These figures are estimates from a model, whose error at this size is unknown.")
 	}
 
+	latencies := slices.DeleteFunc(slices.Clone(latencyMetrics), func(m Metric) bool {
+		header, _ := r.columnHeader(m)
+		return !slices.Contains(table.Header, header)
+	})
+
 	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.assumedInputs(), r.accuracy()}
 	if r.Baseline == nil {
 		_, nearest := r.validation(validated.All())
 		knownError = append(knownError, nearest)
 	}
-	return withoutEmpty(r.evidence(LosesData, RefusesToStart), premises, r.movedAnswers(), r.reservations(), lag, r.safetyConditions(), []string{r.restoreLoss(), r.briefServer()},
+	return withoutEmpty(r.evidence(LosesData, RefusesToStart), premises, r.movedAnswers(), r.reservations(), lag, r.safetyConditions(), []string{r.restoreLoss(), r.briefServer(), r.cliffSentence(latencies)},
 		[]string{strings.Join(r.advice(), " ")}, untested, []string{r.partialCycles(), r.prototypeAdvice()}, knownError, r.designNotes(r.armsWhere((*Arm).outside)),
-		[]string{r.rangesSentence(), r.failoverSentence(), r.rewindCost(), r.cliffSentence(), r.hintBitBurst(), r.distortedImages()})
+		[]string{r.rangesSentence(), r.failoverSentence(), r.rewindCost(), r.hintBitBurst(), r.distortedImages()})
 }
 
 // briefServer names the properties of the server that move the figures most.
@@ -73,6 +78,9 @@ func (r *Result) briefServer() string {
 	text := describeFacts(slices.DeleteFunc(slices.Clone(r.Server), func(f Fact) bool { return !slices.Contains(names, f.Name) }))
 	if r.plan.Scale > 1 {
 		text += fmt.Sprintf("; scaled down %.0f-fold", r.plan.Scale)
+	}
+	if i := slices.IndexFunc(r.Arms, func(a *Arm) bool { return a.tailNote() != "" }); i >= 0 {
+		text += "; " + r.Arms[i].tailNote()
 	}
 	return text + "."
 }

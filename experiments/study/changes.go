@@ -162,6 +162,11 @@ func (r *Result) secondaryMetrics(pairs [][2]*Arm) []Metric {
 	if r.Baseline != nil { // recovery time has its own sentence, which says what it rests on
 		secondary = slices.DeleteFunc(secondary, func(m Metric) bool { return m.Key == Recovery })
 	}
+
+	// Under faults, the replica of an arm that stops committing has no lag.
+	if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.run.HasFaults() }) {
+		secondary = slices.DeleteFunc(secondary, func(m Metric) bool { return m.Key == LagMax })
+	}
 	return secondary
 }
 

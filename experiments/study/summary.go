@@ -38,7 +38,7 @@ func (r *Result) reservations() []string {
 func (r *Result) caveats() []string {
 	validation, _ := r.validation(validated.All())
 	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), validation, r.extremeErrors(validated.All()), r.scaling(), r.cyclesSentence(), r.testedSizes()},
-		r.checkpointSentences(), []string{r.cliffSentence(), r.wideIntervals(), r.prototypeAdvice()})
+		r.checkpointSentences(), []string{r.cliffSentence(latencyMetrics), r.wideIntervals(), r.prototypeAdvice()})
 }
 
 // withoutEmpty joins lists of sentences, and leaves out those that are "".

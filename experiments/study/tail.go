@@ -167,9 +167,9 @@ func (a *Arm) mayEqualOnCliff(other *Arm, key string) bool {
 	return isOnCliff && own[0] <= others[1] && others[0] <= own[1]
 }
 
-func (r *Result) cliffSentence() string {
+func (r *Result) cliffSentence(latencies []Metric) string {
 	var names []string
-	for _, m := range r.measured(latencyMetrics) {
+	for _, m := range r.measured(latencies) {
 		if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.cliffCell(m.Key) != "" }) {
 			names = append(names, m.Name)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
 	"tornpage/experiments/study/internal/alternatives"
@@ -134,6 +135,8 @@ func (a *Arm) predictedDamage(voidedBy []string) (result Safety, evidence string
 		return LosesData, "a crash loses the commits that were acknowledged before their flush"
 	case a.losesCommitsAtFailover():
 		return LosesData, "a failover loses the commits that the standby has not received"
+	case quorum.CanMissCommits(scenario.NewValues(a.run.Plan, nil)):
+		return LosesData, "read and write quorums need not overlap, so a recovery during an outage can miss commits"
 	case !a.canTearPages() || a.mayHaveWrapper():
 	case a.run.HasPolicy() && unprotected > 0:
 		return a.afterTornPage(), format.Plural(unprotected, "page write") + " had no image to repair a tear"

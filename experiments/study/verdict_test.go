@@ -38,6 +38,13 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// Crash trials hide no write quorum from a recovery, so they cannot show this loss.
+func TestQuorumsThatDoNotOverlapAreUnsafe(t *testing.T) {
+	r := resultWithFigures(t, "design=quorum", nil, Vary("quorum.scheme", "4/6", "3/6", "3/6+read4"))
+	r.summarize()
+	assert.Equal(t, []Safety{Safe, LosesData, Safe}, []Safety{r.Arms[0].Verdict.Result, r.Arms[1].Verdict.Result, r.Arms[2].Verdict.Result})
+}
+
 func TestEveryOutputHasTheVerdicts(t *testing.T) {
 	figures := map[string][]float64{WALBytes: {2000, 800, 400}, Recovery: {100, 200, 300}}
 	r := resultWithFigures(t, "design=local", figures, Vary("fill", "80", "90", "100"))

@@ -85,7 +85,7 @@ func (g *groupModel) checkPGCL(now *quorum.GroupStatus) error {
 // checkReadQuorums verifies that the members that lack durable WAL are not a read quorum (rule Q4).
 func (g *groupModel) checkReadQuorums(members *member.Group, durable wal.LSN) error {
 	// Quorums that do not overlap would fail here at the first commit. Such a run goes on until it loses one.
-	if s := members.Scheme; writeQuorum(s)+readQuorumSize(s) <= s.Size() {
+	if !overlaps(members.Scheme) {
 		return nil
 	}
 

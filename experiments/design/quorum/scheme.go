@@ -72,3 +72,9 @@ func smallestWriteQuorum(s member.Scheme) int {
 
 // dispensable returns how many members both a write and a recovery can do without.
 func dispensable(s member.Scheme) int { return s.Size() - max(writeQuorum(s), readQuorumSize(s)) }
+
+// overlaps reports whether every read quorum meets every write quorum.
+func overlaps(s member.Scheme) bool { return writeQuorum(s)+readQuorumSize(s) > s.Size() }
+
+// CanMissCommits reports whether the settings choose quorums with which a recovery can miss acknowledged commits.
+func CanMissCommits(v *scenario.Values) bool { return !overlaps(readScheme(v)) }

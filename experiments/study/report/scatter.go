@@ -83,7 +83,7 @@ func (s *Scatter) SVG() template.HTML {
 		scatterWidth, scatterHeight)
 	d.add(`<title>%s</title><rect width="100%%" height="100%%" rx="6" fill="white"/>`, escape(s.Title))
 	d.text(image.Pt(16, 26), inkColour, `font-size="15" font-weight="bold"`, s.Title)
-	d.text(image.Pt(16, 46), inkColour, `font-size="12"`, "● safe, ○ not tested, ✕ unsafe. Bars are 95% intervals. Green: no safe or untested arm is better on both axes.")
+	d.text(image.Pt(16, 46), inkColour, `font-size="12"`, s.legend())
 	d.drawAxes()
 
 	var line []string
@@ -102,6 +102,15 @@ func (s *Scatter) SVG() template.HTML {
 		d.drawLabel(p)
 	}
 	return template.HTML(d.String() + "</svg>\n")
+}
+
+func (s *Scatter) legend() string {
+	text := "● safe, ○ not tested, ✕ unsafe. "
+	hasInterval := func(p ScatterPoint) bool { return p.At[0].N > 1 || p.At[1].N > 1 }
+	if slices.ContainsFunc(s.Points, hasInterval) {
+		text += "Bars are 95% intervals. "
+	}
+	return text + "Green: no safe or untested arm is better on both axes."
 }
 
 func (d *scatterDrawing) add(format string, args ...any) { fmt.Fprintf(d, format+"\n", args...) }
