@@ -1,6 +1,10 @@
 package host
 
-import "tornpage/engine/host/coop"
+import (
+	"time"
+
+	"tornpage/engine/host/coop"
+)
 
 // Wait events label what a blocked task waits for, so that a run can print its
 // load by wait: the average number of active sessions per label. The names
@@ -93,3 +97,11 @@ var classEvents = [...][3]WaitEvent{
 func (c FileClass) ReadEvent() WaitEvent  { return classEvents[c][0] }
 func (c FileClass) WriteEvent() WaitEvent { return classEvents[c][1] }
 func (c FileClass) SyncEvent() WaitEvent  { return classEvents[c][2] }
+
+// SleepAs is Machine.Sleep with the time accounted to ev. The pause before a
+// retry is part of the wait for the server that did not answer.
+func SleepAs(m Machine, ev WaitEvent, d time.Duration) {
+	never := m.NewCond(ev)
+	for never.WaitFor(int64(d)) { // it returns early after paying the task's debt
+	}
+}

@@ -75,7 +75,7 @@ func (f *Follower) start() (none proto.BasebackupReply, err error) {
 
 func (f *Follower) renewLease() (wal.LSN, error) {
 	var reply proto.LSNReply
-	err := f.retry(func() error {
+	err := f.retry(host.WaitSleep, func() error {
 		return f.client.Call(f.cfg.Controller, &proto.Lease{Timeline: f.timeline, Holder: f.holder, LSN: f.held}, &reply, host.WaitWork)
 	})
 	return reply.LSN, err

@@ -40,21 +40,21 @@ func newSession(m host.Machine, cfg Config, timeline TimelineID, stop func(error
 	return s
 }
 
-// retry repeats attempt for as long as it fails with a temporary error.
-func (s *session) retry(attempt func() error) error {
+// retry repeats attempt for as long as it fails with a temporary error. The pauses are accounted to ev.
+func (s *session) retry(ev host.WaitEvent, attempt func() error) error {
 	for failures := 0; s.client.Err() == nil; failures++ {
 		if err := attempt(); err == nil || rpc.CodeOf(err) != rpc.Unavailable {
 			return err
 		}
 		s.refresh()
-		s.m.Sleep(rpc.Backoff(failures, s.cfg.Timeout))
+		host.SleepAs(s.m, ev, rpc.Backoff(failures, s.cfg.Timeout))
 	}
 	return s.client.Err()
 }
 
 // connect blocks until the session has a cluster map.
 func (s *session) connect() error {
-	return s.retry(func() error {
+	return s.retry(host.WaitSleep, func() error {
 		if s.cluster == nil {
 			return rpc.Unavailable
 		}
@@ -84,7 +84,7 @@ func (s *session) refresh() {
 func (s *session) info() *proto.Timeline { return s.cluster.Timeline(s.timeline) }
 
 func (s *session) callShard(shard uint32, req rpc.Request, reply codec.Value) error {
-	return s.retry(func() error {
+	return s.retry(host.WaitPageServer, func() error {
 		node := s.cluster.Shards[shard].Node
 		if node == "" {
 			return rpc.Unavailable
@@ -131,7 +131,7 @@ func (s *session) basebackup(atLeast, atMost wal.LSN) (reply proto.BasebackupRep
 // dst[:0]. WAL that the safekeepers have removed comes from the archive.
 func (s *session) readWAL(from wal.LSN, dst []wal.Record) ([]wal.Record, error) {
 	var b []byte
-	err := s.retry(func() (err error) {
+	err := s.retry(host.WaitSleep, func() (err error) {
 		for len(b) == 0 && err == nil {
 			b, err = s.wal.Read(s.info(), from)
 			if len(b) == 0 && s.wal.Turn%8 == 0 {

@@ -183,7 +183,7 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 			return fmt.Errorf("%w: %v as of %v", ErrOld, k.page, at)
 		case r.stopped == nil:
 			r.m.Mark("quorum.read-again")
-			r.m.Sleep(r.cfg.Retry)
+			host.SleepAs(r.m, host.WaitPageServer, r.cfg.Retry)
 			if k.done && k.status != wire.Failed { // the answer came during the pause
 				return nil
 			}

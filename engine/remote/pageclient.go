@@ -117,7 +117,7 @@ func (c *pageClient) connect() *link {
 func (c *pageClient) dial() {
 	conn, err := c.m.Dial(c.m.Lookup(c.cfg.Pages), c.cfg.PagePort)
 	if err != nil {
-		c.m.Sleep(c.cfg.Retry)
+		host.SleepAs(c.m, host.WaitPageServer, c.cfg.Retry)
 		return
 	}
 	l := &link{Watch: host.Watch{M: c.m, Conn: conn}, cfg: &c.cfg, asks: true}

@@ -84,7 +84,7 @@ func (x *checkedRun) Qualify(r *run.Result, progress checkers.Verdict) checkers.
 func (x *checkedRun) DescribeUnfinished() string {
 	switch {
 	case slices.ContainsFunc(x.Clients, (*scenario.Client).OwesWrite):
-		return fmt.Sprintf("all writes still fail %v after the faults", (x.World.Now() - x.QuietAt).Round(time.Second))
+		return fmt.Sprintf("all writes still fail at the time limit of %v", (x.World.Now() - x.QuietAt).Round(time.Second))
 	case x.check.RemainingWork() > 0 && x.check.Abandoned != nil:
 		return "the clients did not finish: " + x.check.Abandoned.Error()
 	case x.check.RemainingWork() > 0:

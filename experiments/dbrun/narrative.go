@@ -65,8 +65,8 @@ var serverActions = map[string]string{
 	"quorum.member-returned":        "kept a segment: its storage node answered again",
 	"quorum.member-replaced":        "replaced a segment with one on another node",
 	"quorum.segment-filled":         "rebuilt a segment from its peers",
-	"controller.shard-moved":        "moved a shard to another pageserver",
-	"controller.membership-changed": "replaced a safekeeper",
+	"controller.shard-moved":        "decided to move a shard to another pageserver",
+	"controller.membership-changed": "decided to replace a safekeeper",
 	"safekeeper.journal-damaged":    "discarded its WAL: its journal was damaged",
 	"ndb.copy-done":                 "copied rows to rejoin the cluster",
 }
@@ -89,6 +89,7 @@ func rolesOf(dependencies []scenario.Dependency) (roles []narrative.Role) {
 			i, roles = len(roles), append(roles, narrative.Role{Name: d.Role})
 		}
 		roles[i].Servers = append(roles[i].Servers, d.Nodes...)
+		roles[i].Unused = append(roles[i].Unused, d.Unused...)
 		roles[i].Spares = roles[i].Spares || len(d.Nodes) > d.Copies
 	}
 	return roles

@@ -16,8 +16,8 @@ const (
 	sessionSampleTime = 250 * time.Microsecond
 )
 
-// diskSampleTime is the least time between two samples of the servers' disks.
-const diskSampleTime = 10 * time.Millisecond
+// taskSampleTime is the least time between two samples of the servers' other tasks.
+const taskSampleTime = 10 * time.Millisecond
 
 // waitKinds classifies the wait events that lead beyond a server's own tasks.
 var waitKinds = map[host.WaitEvent]narrative.WaitKind{
@@ -27,20 +27,27 @@ var waitKinds = map[host.WaitEvent]narrative.WaitKind{
 	host.WaitLogServer: narrative.PeerWait, host.WaitPageServer: narrative.PeerWait, host.WaitFetch: narrative.PeerWait,
 }
 
-// diskEvents are the wait events in which a server's tasks wait for its disks.
-var diskEvents = [...]host.WaitEvent{host.WaitWALWrite, host.WaitWALSync, host.WaitDataRead, host.WaitDataWrite, host.WaitDataSync}
+// taskWaits are the wait events in which any task of a server waits for storage. A background task can hold what the requests need.
+var taskWaits = [...]struct {
+	event host.WaitEvent
+	kind  narrative.WaitKind
+}{
+	{host.WaitWALWrite, narrative.WALDiskBusy}, {host.WaitWALSync, narrative.WALDiskBusy},
+	{host.WaitDataRead, narrative.DataDiskBusy}, {host.WaitDataWrite, narrative.DataDiskBusy}, {host.WaitDataSync, narrative.DataDiskBusy},
+	{host.WaitPageServer, narrative.PeerBusy}, {host.WaitFetch, narrative.PeerBusy},
+}
 
 // waitSampler shows the waits of the servers to a run's statements. It only observes.
 type waitSampler struct {
 	*Run
-	sessionsAt, disksAt time.Duration                             // of the latest samples
-	busy                int                                       // sessions in the latest sample
-	diskWaits           map[string][len(diskEvents)]time.Duration // by server, at the latest sample
+	sessionsAt, tasksAt time.Duration                            // of the latest samples
+	busy                int                                      // sessions in the latest sample
+	waited              map[string][len(taskWaits)]time.Duration // by server, at the latest sample
 }
 
 // sampleWaits samples at events, as sampleLoad does. No session changes its state between two of them.
 func (x *Run) sampleWaits() {
-	s := &waitSampler{Run: x, diskWaits: map[string][len(diskEvents)]time.Duration{}}
+	s := &waitSampler{Run: x, waited: map[string][len(taskWaits)]time.Duration{}}
 	x.Recorder.Narrative.Sample = func() {
 		now := x.World.Now()
 		if now >= s.sessionsAt+max(waitSampleTime, time.Duration(s.busy)*sessionSampleTime) {
@@ -51,11 +58,11 @@ func (x *Run) sampleWaits() {
 			s.sessionsAt = now
 		}
 
-		if now >= s.disksAt+diskSampleTime {
+		if now >= s.tasksAt+taskSampleTime {
 			for _, node := range x.Topology.Nodes {
-				s.sampleDisks(node.Name, now-s.disksAt)
+				s.sampleTasks(node.Name, now-s.tasksAt)
 			}
-			s.disksAt = now
+			s.tasksAt = now
 		}
 	}
 }
@@ -80,23 +87,17 @@ func (s *waitSampler) sampleSessions(process string) {
 	}
 }
 
-// sampleDisks records the waits for a disk that have taken nearly all the time since the latest sample.
-func (s *waitSampler) sampleDisks(process string, elapsed time.Duration) {
-	previous := s.diskWaits[process]
-	var total [len(diskEvents)]time.Duration
-	for i, event := range diskEvents {
-		total[i] = s.World.Waited(process, event)
-		if total[i]-previous[i] < elapsed*3/4 {
-			continue
+// sampleTasks records the waits for storage that have taken nearly all the time since the latest sample.
+func (s *waitSampler) sampleTasks(process string, elapsed time.Duration) {
+	previous := s.waited[process]
+	var total [len(taskWaits)]time.Duration
+	for i, w := range taskWaits {
+		total[i] = s.World.Waited(process, w.event)
+		if total[i]-previous[i] >= elapsed*3/4 {
+			s.Recorder.Narrative.Waits(narrative.Wait{Process: process, Kind: w.kind, Event: s.label(w.event)}, s.tasksAt)
 		}
-
-		wait := narrative.Wait{Process: process, Kind: narrative.DataDiskBusy, Event: s.label(event)}
-		if event == host.WaitWALWrite || event == host.WaitWALSync {
-			wait.Kind = narrative.WALDiskBusy
-		}
-		s.Recorder.Narrative.Waits(wait, s.disksAt)
 	}
-	s.diskWaits[process] = total
+	s.waited[process] = total
 }
 
 func (s *waitSampler) label(event host.WaitEvent) string {

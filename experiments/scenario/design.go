@@ -212,6 +212,7 @@ type Dependency struct {
 	Role           string   // what one node is called: "safekeeper"
 	Nodes          []string // the nodes that can hold a copy, including spares
 	Needed, Copies int
+	Unused         []string // optional: the spares, which hold no copy when the run begins
 }
 
 // ServedPatience is how long a served replica lets a query hold up replay, like max_standby_streaming_delay.

@@ -150,7 +150,8 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	t.WAL.Decode = hotlog.AppendBodies
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced, quorum.ErrStranded}
 	// A read quorum suffices, because the other nodes are refilled from it.
-	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: readQuorumSize(scheme), Copies: scheme.Size()}}
+	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: readQuorumSize(scheme), Copies: scheme.Size(),
+		Unused: cfg.Nodes[len(cfg.Nodes)-v.settings.quorum.Spares:]}}
 	for i, name := range cfg.Nodes {
 		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { v.protocol.runNode(v.service.node(env.Server(m)), cfg) }, hotlogDisk, pagesDisk))
 	}

@@ -97,7 +97,7 @@ func describeRebuild(e quorum.RebuildEvent, scheme member.Scheme) string {
 
 	switch {
 	case e.Step == quorum.RebuildBegun:
-		return fmt.Sprintf("began to rebuild the write quorum from %s: it fenced any writer, and began to fill %s", copies, spares)
+		return fmt.Sprintf("began to fill %s to rebuild the write quorum: it had fenced any writer, and found copies on %s", spares, copies)
 	case e.Step == quorum.RebuildPublished:
 		return "restored the write quorum with " + spares
 	case e.Step == quorum.RegisterUnreachable:

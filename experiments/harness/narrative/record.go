@@ -30,6 +30,9 @@ type Record struct {
 	Final      Instant         // the last event before the final crash; zero if the run ended earlier
 	End        Instant
 
+	// Horizon is when the run restarted the servers, if the plan did not say when its faults end. Otherwise it is 0.
+	Horizon time.Duration
+
 	Transcript *Transcript // nil unless somebody will read the events
 	log        *Log        // nil unless the run will have statements
 
@@ -153,6 +156,13 @@ func (r *Record) stepAgainst(name string) int {
 		return t.step
 	}
 	return 0
+}
+
+// ReachesHorizon notes that the run is about to restart the servers which the plan has left down.
+func (r *Record) ReachesHorizon() {
+	if r != nil {
+		r.Horizon = r.world.Now()
+	}
 }
 
 // StepBegins is called just before the step with this index acts. r may be nil.

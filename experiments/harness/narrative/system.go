@@ -37,7 +37,8 @@ type System struct {
 type Role struct {
 	Name    string // of one: "storage node"
 	Servers []string
-	Spares  bool // some of them only stand by
+	Spares  bool     // some of them only stand by
+	Unused  []string // those that hold nothing when the run begins
 }
 
 // MarkMeanings says, by a mark's name, what it means when a server reaches that mark.

@@ -24,7 +24,7 @@ type Wait struct {
 // WaitKind says where the cause of a Wait lies.
 type WaitKind uint8
 
-// The kinds. The last two are about any task of a server, and the others about its requests.
+// The kinds. The last three are about any task of a server, and the others about its requests.
 const (
 	InternalWait WaitKind = iota
 	LockWait
@@ -33,21 +33,23 @@ const (
 	PeerWait
 	WALDiskBusy
 	DataDiskBusy
+	PeerBusy // reading pages from another server
 )
+
+func (k WaitKind) isBusyDisk() bool { return k == WALDiskBusy || k == DataDiskBusy }
 
 // waitObjects complete "waited for".
 var waitObjects = [...]string{
 	InternalWait: "its other tasks", DiskWait: "its disk", CommitWait: "their WAL to become durable", PeerWait: "another server",
-	WALDiskBusy: "its WAL disk", DataDiskBusy: "its data disk",
+	WALDiskBusy: "its WAL disk", DataDiskBusy: "its data disk", PeerBusy: "another server",
 }
 
 // describeWaits follows the requests that were outstanding in a span to the servers that held them up, and returns a clause for each link of that chain.
-// It leaves out other servers that a step took down, if reruns have shown which steps matter and that step is not among them.
 func (d *facts) describeWaits(f *flow, s span, isCommit bool, cause *Cause) (clauses []string) {
 	servers := d.serversOf(f, s)
 	followsPeers, toldEvents := d.FirstWriter == "", map[string]bool{}
 	for _, server := range servers {
-		own, involvesPeers := d.describeServer(server, s, isCommit, toldEvents)
+		own, involvesPeers := d.describeServer(server, s, isCommit, cause, toldEvents)
 		clauses, followsPeers = append(clauses, own...), followsPeers || involvesPeers
 	}
 
@@ -98,7 +100,7 @@ func (d *facts) serversOf(f *flow, s span) (servers []string) {
 
 // describeServer says what kept a server from answering, and reports whether other servers may have a part in that.
 // It leaves out a wait event that has been told of another server.
-func (d *facts) describeServer(server string, s span, isCommit bool, toldEvents map[string]bool) (clauses []string, involvesPeers bool) {
+func (d *facts) describeServer(server string, s span, isCommit bool, cause *Cause, toldEvents map[string]bool) (clauses []string, involvesPeers bool) {
 	say := func(state string, length time.Duration) bool {
 		isNotable := length >= max(s.length()/10, 1)
 		if isNotable {
@@ -131,68 +133,17 @@ func (d *facts) describeServer(server string, s span, isCommit bool, toldEvents 
 	toldEvents[w.Event] = true
 
 	clause := fmt.Sprintf("requests on %s waited for %s (%s)", server, waitObjects[w.Kind], w.Event)
-	disk, isDiskBusy := d.longestWait(server, s, func(disk Wait) bool {
-		return disk.Kind == WALDiskBusy && w.Kind == CommitWait || disk.Kind >= WALDiskBusy && w.Kind == InternalWait
+	task, isTaskWaiting := d.longestWait(server, s, func(task Wait) bool {
+		return task.Kind == WALDiskBusy && w.Kind == CommitWait || task.Kind >= WALDiskBusy && w.Kind == InternalWait
 	})
-	if isDiskBusy {
-		clause += fmt.Sprintf(", and %s for %s (%s)", server, waitObjects[disk.Kind], disk.Event)
-	}
-	return append(clauses, clause), involvesPeers || !isDiskBusy && w.Kind != InternalWait
-}
-
-// describePeers names the servers that the design depends on, and that for half of a span were down or paused, waited for their disks, or were cut off from some servers.
-func (d *facts) describePeers(servers []string, s span, cause *Cause) (clauses []string) {
-	roles := d.Roles
-	if roles == nil && d.FirstWriter == "" {
-		roles = []Role{{Servers: slices.DeleteFunc(slices.Clone(d.Processes), func(p string) bool { return !d.IsServer(p) })}}
+	if isTaskWaiting {
+		clause += fmt.Sprintf(", and %s for %s (%s)", server, waitObjects[task.Kind], task.Event)
+		w = task
 	}
 
-	for _, role := range roles {
-		var states []string
-		peersIn := map[string][]string{}
-		for _, peer := range role.Servers {
-			isCleared := func(o outage) bool {
-				return o.Process == peer && o.overlaps(s) && cause != nil && o.Step != 0 && !slices.Contains(cause.Steps(), o.Step)
-			}
-			if state := d.stateOf(peer, servers, s); state != "" && !slices.Contains(servers, peer) && !slices.ContainsFunc(d.outages, isCleared) {
-				states, peersIn[state] = union(states, []string{state}), union(peersIn[state], []string{peer})
-			}
-		}
-
-		for _, state := range states {
-			subject := format.List(peersIn[state])
-			if len(role.Servers) > 2 && role.Name != "" && !role.Spares {
-				subject = fmt.Sprintf("%d of %d %ss (%s)", len(peersIn[state]), len(role.Servers), role.Name, subject)
-			}
-			if state == "down" || state == "paused" {
-				state = wasOrWere(len(peersIn[state])) + " " + state
-			}
-			clauses = append(clauses, subject+" "+state+" for most of that time")
-		}
-	}
-	return clauses
-}
-
-// stateOf returns "down", "paused" or a predicate for a server that could not serve some askers for half of a span, or "".
-func (d *facts) stateOf(server string, askers []string, s span) string {
-	half := s.length() / 2
-	if d.downFor(server, s) > half {
-		return "down"
-	} else if d.pausedFor(server, s) > half {
-		return "paused"
-	} else if w, ok := d.longestWait(server, s, func(w Wait) bool { return w.Kind >= WALDiskBusy }); ok {
-		return fmt.Sprintf("waited for a disk (%s)", w.Event)
-	}
-
-	for _, asker := range askers {
-		away := d.downFor(asker, s) + d.pausedFor(asker, s)
-		if overlapOf(d.Log.silences[link{asker, server}], s)-away > half {
-			return "received nothing that " + asker + " sent"
-		} else if overlapOf(d.Log.silences[link{server, asker}], s)-away > half {
-			return "could not reach " + asker
-		}
-	}
-	return ""
+	// A disk can be a network volume. Only a known cause tells whether its servers matter.
+	endsHere := w.Kind == InternalWait || w.Kind.isBusyDisk() && cause == nil
+	return append(clauses, clause), involvesPeers || !endsHere
 }
 
 // longestWait returns the longest of some waits of a server in a span. It reports false unless that took more than half of the span.

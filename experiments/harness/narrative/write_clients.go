@@ -63,12 +63,12 @@ func (w *writer) stallsOf(f *flow, kind Kind, symptom string) (all []Statement) 
 		if !longest.resumed {
 			length += ", and did not resume"
 		}
-		clauses := []string{fmt.Sprintf("%s stalled %s: %s from %s to %s%s",
-			w.subjectOf(f), length, symptom, formatTime(s.From), formatTime(s.To), w.explain(&s, f.stopping, longest.span))}
-
+		interval := fmt.Sprintf("from %s to %s", formatTime(s.From), formatTime(s.To))
 		if idle := longest.length() - longest.waited; idle > 0 {
-			clauses = append(clauses, fmt.Sprintf("no request was outstanding for %s in between", format.Duration(idle)))
+			interval += fmt.Sprintf(" (no request was outstanding for %s of that)", format.Duration(idle))
 		}
+
+		clauses := []string{fmt.Sprintf("%s stalled %s: %s %s%s", w.subjectOf(f), length, symptom, interval, w.explain(&s, f.stopping, longest.span))}
 		clauses = append(clauses, w.describeWaits(f, longest.span, kind == Stall, f.stopping.causeOf(longest.span))...)
 		if last := stops[len(stops)-1]; longest.resumed && !last.resumed {
 			clauses = append(clauses, fmt.Sprintf("after the stall from %s, they did not resume", formatTime(last.from)))
@@ -101,7 +101,7 @@ func (w *writer) writeCommitStalls() {
 }
 
 func (w *writer) writeReadOutages() {
-	const symptom = "none was answered"
+	const symptom = "none succeeded"
 	all := slices.Concat(w.stallsOf(&w.replicaFlow, ReadOutage, symptom), w.stallsOf(&w.queryFlow, ReadOutage, symptom))
 	slices.SortStableFunc(all, func(a, b Statement) int { return cmp.Compare(b.Numbers["longest_ns"], a.Numbers["longest_ns"]) })
 

@@ -51,11 +51,16 @@ func (w *writer) writeServerEvents() {
 		all.Numbers["events"] += s.Numbers["events"]
 		lines = append(lines, strings.ReplaceAll(s.Text, "\n", nextLine))
 
-		if e.step == 0 {
+		if e.step == 0 || w.endsAtHorizon(e) {
 			w.highlights = append(w.highlights, highlight{s, e.isEssential || e.restart > 0 || e.what == diskFilled})
 		}
 	}
 	w.add(all, lines...)
+}
+
+// endsAtHorizon reports whether the plan left some servers down. Without a word on that, the outage would seem to end by itself.
+func (w *writer) endsAtHorizon(e *serverEvent) bool {
+	return e.step != 0 && w.Horizon > 0 && e.restart == w.Horizon
 }
 
 func (w *writer) describeEvent(e *serverEvent) Statement {
@@ -65,6 +70,9 @@ func (w *writer) describeEvent(e *serverEvent) Statement {
 	if isRepeated {
 		text += " " + format.Plural(len(e.times), "time")
 	}
+	if isRepeated && len(e.servers) > 1 {
+		text += " in all"
+	}
 	if text += " " + describeSpan(whole); e.finding != nil {
 		text += w.explain(&s, e.finding, e.times...)
 	}
@@ -72,6 +80,8 @@ func (w *writer) describeEvent(e *serverEvent) Statement {
 	switch {
 	case e.restart >= w.cutAt:
 		text += ", and stayed down"
+	case w.endsAtHorizon(e):
+		text += ", and stayed down until the run restarted all servers at " + formatTime(e.restart) + " (setting horizon)"
 	case e.restart > 0 && isRepeated:
 		text += ", and last restarted at " + formatTime(e.restart)
 	case e.restart > 0:

@@ -115,6 +115,9 @@ func (x *Checked) Drive() sim.Why {
 		return why
 	}
 
+	if !x.plannedEnd && !x.inj.Quiet() {
+		x.record.ReachesHorizon()
+	}
 	x.Revive()
 	x.QuietAt, x.exitsBeforeQuiet = x.calmAt(), len(x.Recorder.History.Exits)
 	x.resetBackoff(x.QuietAt + x.ProgressBound())

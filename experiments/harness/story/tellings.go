@@ -226,7 +226,7 @@ func (w *watch) breach() []telling {
 			e.At = at // the limit can pass between two events
 		}
 		if worker := w.verdict.Evidence.Worker; worker > 0 && w.verdict.Result == checkers.Broken {
-			e.Text, e.More = fmt.Sprintf("Client %d makes no progress.", worker), "The time limit after the end of the faults has passed."
+			e.Text, e.More = fmt.Sprintf("Client %d makes no progress.", worker), "Its time limit has passed."
 		}
 	default:
 		isExit := slices.ContainsFunc(w.lives, func(l narrative.Transition) bool { return l.Kind == trace.Exit && w.showsFailure(l.Boot, nil) })

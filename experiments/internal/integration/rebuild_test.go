@@ -99,7 +99,7 @@ at 50ms for 300ms power-off s5-m
 
 	text := fmt.Sprint(measured.Statements())
 	require.Contains(t, text, "found too few copies (s1 and s4)")
-	require.Contains(t, text, "began to rebuild the write quorum from s1, s4 and s5")
+	require.Contains(t, text, "found copies on s1, s4 and s5")
 	require.Contains(t, text, "restored the write quorum with s")
 }
 

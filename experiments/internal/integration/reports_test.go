@@ -188,6 +188,10 @@ func TestStatementsThatWereWrong(t *testing.T) {
 			"failed to repair the volume", "restored the write quorum"},
 		{"quorum/register\nconfig quorum.spares=3 quorum.rebuild=500ms\nseed 1\nat 400ms disk s8-m/pages stall" + zoneAndNode, "began to fill", "s[789] found a gap"},
 		{"local/register\nconfig synchronous-commit=off wal.writer-delay=200ms\nseed 1\nat 100ms for 5ms power-off db-m", "allows this with synchronous-commit=off", "during"},
+		{"lake/register\nconfig lake.shards=4\nseed 1\nat 200ms for 600ms kill ps1", "ps1 was down for most of that time", "Lock:Tuple"},
+		{"quorum/register\nseed 1\nat 200ms zone c down\nat 220ms zone b down", "until the run restarted all servers", "restored the write quorum"},
+		{"lake/register\nseed 8\nat 200ms disk store-m/objects stall\nat 400ms kill ps1\nat 1s quiet", "decided to move a shard", "moved a shard"},
+		{"quorum/register\nseed 3\nat 200ms zone b down\nat 300ms kill s3\nat 700ms quiet", "s8 (at first a spare)", "s[235] \\(at first"},
 	} {
 		_, _, m := measurePlan(t, "scenario "+c.plan+"\n")
 		text := strings.Join(m.Statements().Lines(), "\n")
