@@ -196,7 +196,7 @@ func checkQuorumLoss(b tab) {
 	b.click(`[data-target="s2"]`)
 	b.click("#fault-add")
 	b.requireNativeHash()
-	require.Equal(b.t, "s2,s3,s6", b.eval(`[...document.querySelectorAll(".node.down")].map(n => n.dataset.target).sort()`))
+	require.Equal(b.t, "s2,s3,s6,s9", b.eval(`[...document.querySelectorAll(".node.down")].map(n => n.dataset.target).sort()`))
 	require.Contains(b.t, b.text("summary"), "checks passed")
 
 	stopped, durable := b.commitsAt(105*ms), b.eval(durableLSN)

@@ -51,11 +51,15 @@ function layOutCluster(nodes, width, stretch) {
     const rooms = shares.map((share) => (share * (width - 2 + ZONE.gap)) / total(shares) - ZONE.gap);
     const columns = rooms.map((room) => Math.max(1, Math.floor(room / NODE.pitchX)));
 
-    const [upper, lower] = [false, true].map((withDisks) => spaced.pitchY * Math.max(...row.map(([, members], i) => Math.ceil(tierOf(members, withDisks).length / columns[i]))));
-    const lowerTop = ZONE.header + upper + (upper && lower ? spaced.tierGap : 0);
-    const height = lowerTop + lower + (Math.max(...columns) > 1 ? NODE.bottomGap : ZONE.gap);
+    const tierHeights = (withDisks) => row.map(([, members], i) => spaced.pitchY * Math.ceil(tierOf(members, withDisks).length / columns[i]));
+    const [upper, lower] = [tierHeights(false), tierHeights(true)];
+    const gap = total(upper) && total(lower) ? spaced.tierGap : 0;
+    const bottom = ZONE.header + gap + Math.max(...row.map((_, i) => upper[i] + lower[i]));
+    const height = bottom + (Math.max(...columns) > 1 ? NODE.bottomGap : ZONE.gap);
     let x = 1;
     row.forEach(([name, members], i) => {
+      // The disks of all zones begin at one height, unless a zone's other servers need that room.
+      const lowerTop = Math.max(bottom - Math.max(...lower), ZONE.header + upper[i] + gap);
       placeGrid(tierOf(members, false), columns[i], x, rooms[i], y + ZONE.header, spaced);
       placeGrid(tierOf(members, true), columns[i], x, rooms[i], y + lowerTop, spaced);
       zones.push({ name, x, y, width: rooms[i], height });

@@ -26,6 +26,7 @@ function listEvents(run) {
 
 // A drawing gets the first of these scales at which it fits its panel.
 const PANEL_SCALES = [1.6, 1.45, 1.3, 1.2, 1.1, 1, 0.92, 0.85];
+const CROWDED_STRETCH = 0.5; // a cluster that has to shrink also gives up some of its gaps
 const MIN_MAGNIFIED_WIDTH = 400; // a narrower drawing would be crowded
 
 /**
@@ -94,7 +95,10 @@ class Player {
 
     // The timeline comes first, because the other panels get the height that it leaves.
     this.showSpan(...this.span);
-    this.cluster = fillPanel("cluster", [], (width) => new ClusterView($("cluster"), this.run, width, { onSelect: this.onSelect }));
+    this.cluster = fillPanel("cluster", [], (width) => {
+      const stretch = width > widthOf("cluster") ? CROWDED_STRETCH : 1;
+      return new ClusterView($("cluster"), this.run, width, { onSelect: this.onSelect, stretch });
+    });
     this.wal = this.inspecting ? null : fillPanel("wal", [this.run.commits.at(-1)?.at ?? 0, this.time], (width) => new WALView($("wal"), this.run, width));
     if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
     this.show(this.time);
