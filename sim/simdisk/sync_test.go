@@ -93,3 +93,26 @@ func TestTruncatedDataStaysGoneAfterAFailedSync(t *testing.T) {
 		require.NotContains(t, string(all(t, f)), "o")
 	}
 }
+
+// A sync that makes a truncation durable also covers what was written after it, even if that has left the cache.
+func TestSyncKeepsWhatWasWrittenBackAfterATruncation(t *testing.T) {
+	for key := range uint64(40) {
+		d := New(Config{Sector: 512}, key)
+		f := open(t, d, "f")
+		fill(t, f, 'o', 0, 2048)
+		require.NoError(t, errors.Join(f.Sync(), d.SyncDir()))
+
+		_, err := f.Truncate(0)
+		require.NoError(t, err)
+		fill(t, f, 'a', 0, 2048)
+		f.Evict()
+
+		cut := f.SyncPoint()
+		fill(t, f, 'b', 0, 2048)
+		require.NoError(t, f.SyncTo(cut))
+
+		d.PowerOff()
+		require.Len(t, all(t, f), 2048)
+		require.Regexp(t, "^[ab]+$", string(all(t, f)))
+	}
+}
