@@ -97,8 +97,7 @@ func (c *tier) addTo(t *scenario.Topology) {
 	for i := range c.proxies {
 		t.Endpoints.Proxies = append(t.Endpoints.Proxies, proxyName(i))
 	}
-	t.Availability = append(t.Availability, faults.Tolerance{Servers: t.Endpoints.Proxies, Of: faults.Stopped | faults.Paused, AtOnce: c.proxies - 1})
-	t.DoesWithout(MemcachedName)
+	c.declareAvailability(t)
 	t.Endpoints.Finder = func(m host.Machine) cluster.Finder {
 		return &finder{tier: c, m: m, router: c.innerRouter(), random: m.Rand("cache.proxy", 0), last: -1}
 	}

@@ -20,6 +20,7 @@ type leaseChecker struct {
 	proxies  []proxyBoot
 	epochs   map[uint64]*checkedWriter
 	granted  []*grantedLease
+	open     []openTransaction
 }
 
 type proxyBoot struct {

@@ -152,6 +152,8 @@ type checkedSession struct {
 }
 
 func (s *checkedSession) Execute(stmts []db.Stmt, out *db.Results) {
+	s.writer.checker.forgetTransaction(s)
+
 	commitsAt, open := -1, s.state != db.Idle
 	for i := range stmts {
 		stmt := &stmts[i]
@@ -178,7 +180,14 @@ func (s *checkedSession) Execute(stmts []db.Stmt, out *db.Results) {
 	})
 	if s.state = out.State; s.state == db.Idle {
 		s.written = nil
+	} else {
+		s.writer.checker.recordTransaction(s)
 	}
+}
+
+func (s *checkedSession) Close() {
+	s.writer.checker.forgetTransaction(s)
+	s.Session.Close()
 }
 
 // checkedProxy is the machine of a proxy in safe mode.

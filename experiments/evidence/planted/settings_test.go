@@ -45,8 +45,10 @@ func savedPlan(t *testing.T, name string) string {
 func TestNarrowExcusesHideNoBug(t *testing.T) {
 	cases := []struct{ bug, plan, want string }{
 		{"sender-needs-whole-page", "scenario streaming/register\nconfig standby.window=4096", `(?s)progress broken.*the\s+setting\s+standby.window=4096`},
+
+		// Without spares, the paused node keeps its segments for as long as it is paused.
 		{"read-waits-for-one", `scenario quorum/register clients=16 keys=2000 think=1ms ops=1200 writes=80 timeout=2s
-			config pool.pages=16 disk.sync=8ms
+			config pool.pages=16 disk.sync=8ms quorum.spares=0
 			at 400ms for 800ms pause s1`, "service broken"},
 		{"cancel-without-warning", `scenario streaming/register clients=4 keys=8 think=2ms writes=80 ops=400
 			config streaming.like=postgres standby.promote=on
@@ -74,9 +76,21 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 		// Segments move while nodes hang, which can excuse a stall. So can a misdirected read, but only as a fault of its own node.
 		{"probe-ignores-stalled-disk", savedPlan(t, "quorum/register/hung-replacement.plan"), "service broken"},
 		{"read-waits-for-one", `scenario quorum/register clients=16 keys=2000 think=1ms ops=1200 writes=80 timeout=2s
-			config pool.pages=16 disk.sync=8ms
+			config pool.pages=16 disk.sync=8ms quorum.spares=0
 			at 200ms for 100ms disk s1-m/pages misdirect-read
 			at 400ms for 800ms pause s1`, "service broken"},
+
+		// A paused proxy excuses a stall only if it has an open transaction, and a dead SQL node only if the proxies use it.
+		{"cache-commit-outwaits-lease", `scenario cache/mixed clients=4 keys=2 writes=10 timeout=320ms
+			config cache.lease=400ms
+			after 2 cache.leased on proxy1 +1ms pause proxy1
+			after 1 service.resumed quiet
+			at 30s quiet`, "service broken"},
+		{"cache-commit-outwaits-lease", `scenario cache-ndb/register keys=1 writes=20
+			after 100 client.operation kill sql2
+			after 30 cache.leased on proxy1 +1ms pause proxy1
+			after 1 service.resumed quiet
+			at 30s quiet`, "service broken"},
 
 		// These two also show that the report of a wrong read names the server and the WAL record.
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
@@ -85,14 +99,16 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 
 	var names []string
 	for _, c := range cases {
-		names = append(names, c.bug)
+		if !slices.Contains(names, c.bug) {
+			names = append(names, c.bug)
+		}
 	}
 	program := plant(t, names...)
 
 	for _, c := range cases {
 		t.Run(c.bug, func(t *testing.T) {
 			dir, text := t.TempDir(), c.plan
-			if !strings.HasPrefix(text, "tornpage plan") {
+			if !strings.Contains(text, "tornpage plan") {
 				text = "tornpage plan 1\nseed 1\n" + text + "\n"
 			}
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte(text), 0o644))
