@@ -19,6 +19,7 @@
 //	N7  A transaction never depends on one of a later epoch.
 //	N8  An exhausted limit fails the statement and changes nothing.
 //	N9  Every stored row decodes under its table's schema, and indexes match the rows.
+//	N10 Whoever gets a lock on a table sees all writes of those that had locked it exclusively.
 //
 // A statement that reads several rows without locks may see only part of a concurrent
 // commit. Isolation levels above read committed are refused.

@@ -149,7 +149,8 @@ func (n *node) lockTableExclusively(op *operation) bool {
 	if t.Exclusive == 0 {
 		t.Exclusive, op.branch.excluded = op.Txn, append(op.branch.excluded, t)
 	}
-	if slices.ContainsFunc(n.sortedBranches(), func(b *branch) bool { return b.txn != op.Txn && slices.Contains(b.shared, t) }) {
+	isShared := slices.ContainsFunc(n.sortedBranches(), func(b *branch) bool { return b.txn != op.Txn && slices.Contains(b.shared, t) })
+	if isShared || t.Exclusive != op.Txn {
 		n.awaitLock(op, &n.blocked)
 		return false
 	}

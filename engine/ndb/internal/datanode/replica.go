@@ -68,8 +68,11 @@ func (n *node) onCommit(msg *proto.Message) {
 }
 
 func (n *node) onComplete(msg *proto.Message) {
-	delete(n.branches, branchID{msg.Txn, msg.Route})
 	n.forward(msg, -1)
+	if b := n.branches[branchID{msg.Txn, msg.Route}]; b != nil {
+		delete(n.branches, b.branchID)
+		n.releaseTables(b)
+	}
 }
 
 // onAbort forwards first, so that the abort stays ahead of the next lock holder's writes.
@@ -78,6 +81,7 @@ func (n *node) onAbort(msg *proto.Message) {
 	if b := n.branches[branchID{msg.Txn, msg.Route}]; b != nil {
 		delete(n.branches, b.branchID)
 		n.release(b)
+		n.releaseTables(b)
 	}
 }
 
@@ -94,20 +98,31 @@ func (n *node) apply(b *branch, token db.Token) {
 	}
 }
 
-// release frees a branch's locks and lets their waiters try again, in order of arrival.
+// release frees a branch's row locks and shared table locks, and lets their waiters try again, in order of arrival.
 func (n *node) release(b *branch) {
 	var waiters []func()
 	for _, l := range b.locks {
 		waiters = append(waiters, l.table.Unlock(l.row)...)
 	}
-	for _, t := range b.excluded {
-		t.Exclusive = 0
-	}
 	n.reserved.add(b.reserved, -1)
-	*b = branch{branchID: b.branchID, token: b.token, ended: true}
+	*b = branch{branchID: b.branchID, excluded: b.excluded, token: b.token, ended: true}
 	for _, retry := range waiters {
 		retry()
 	}
+	n.retryBlocked()
+}
+
+// releaseTables frees a branch's exclusive table locks. A commit keeps them until Complete (rule N10),
+// or the next user of a table could read rows that other nodes have yet to commit, such as those of the SQL catalog.
+func (n *node) releaseTables(b *branch) {
+	if len(b.excluded) == 0 {
+		return
+	}
+
+	for _, t := range b.excluded {
+		t.Exclusive = 0
+	}
+	b.excluded = nil
 	n.retryBlocked()
 }
 
@@ -152,6 +167,7 @@ func (n *node) resolve(outcomes []proto.Outcome) {
 		i, found := slices.BinarySearchFunc(outcomes, b.txn, func(o proto.Outcome, id proto.TxnID) int { return cmp.Compare(o.Txn, id) })
 		switch {
 		case b.ended:
+			n.releaseTables(b)
 			continue
 		case found && outcomes[i].Token != 0:
 			n.apply(b, outcomes[i].Token)
@@ -160,6 +176,7 @@ func (n *node) resolve(outcomes []proto.Outcome) {
 			n.m.Mark("ndb.takeover-aborted")
 		}
 		n.release(b)
+		n.releaseTables(b)
 	}
 	n.resolved = outcomes
 }
