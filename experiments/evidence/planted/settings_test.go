@@ -92,6 +92,12 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			after 1 service.resumed quiet
 			at 30s quiet`, "service broken"},
 
+		// An audit that always loses a lock conflict is a stall, although others commit.
+		{"ndb-dead-client-keeps-locks", `scenario ndb/bank clients=8 keys=4 think=0s
+			after 40 client.operation kill db
+			after 1 service.resumed quiet
+			at 30s quiet`, "service broken"},
+
 		// These two also show that the report of a wrong read names the server and the WAL record.
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
 		{"standby-trusts-killed-entries", slowReplicaReads("tree.items=0 checkpoint.records=10"), `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},

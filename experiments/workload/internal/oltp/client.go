@@ -26,6 +26,9 @@ func (c *client) run(m host.Machine) {
 	if c.openOp != noOp { // the process died during it
 		c.endOp(checkers.Unknown, 0)
 	}
+	if c.starvedAuditor == c {
+		c.starvedAuditor = nil
+	}
 	c.writer.Reset()
 	c.replica.Reset()
 	var r host.Rand
@@ -34,6 +37,10 @@ func (c *client) run(m host.Machine) {
 			c.auditReplica(m, &r)
 			c.writer.Count(false)
 			continue
+		}
+
+		for c.starvedAuditor != nil && c.starvedAuditor != c {
+			m.Sleep(5 * time.Millisecond)
 		}
 
 		conn := c.writer.Connect(m, &r)
@@ -141,7 +148,10 @@ func (c *client) transact(r *host.Rand, conn *db.Conn) bool {
 	if c.tx.err == nil && outcome == checkers.Aborted {
 		c.writer.NoteExpectedAbort()
 	}
-	if c.tx.sentWrite && outcome == checkers.Aborted { // it may not have reached recordCommit
+
+	// A transaction that fails before its first write is no read: the checks would wait for one of its type to succeed.
+	c.writingTypes[kind] = c.writingTypes[kind] || c.tx.sentWrite
+	if c.writingTypes[kind] && outcome == checkers.Aborted {
 		c.writingOps[c.env.Recorder.History.Ops[c.openOp].ID] = true
 	}
 	c.endOp(outcome, token)
@@ -163,7 +173,7 @@ func (c *client) recordCommit(effects []effect) {
 // audit records a snapshot of all tables.
 func (c *client) audit(r *host.Rand, on *session.Session, conn *db.Conn) error {
 	c.beginOp(on)
-	s, err := c.readSnapshot(r, conn, on.OnReplica)
+	s, err := c.readWithPriority(r, conn, on.OnReplica)
 	if err != nil {
 		c.endOp(on.Fail(err), 0)
 		return err
@@ -173,4 +183,25 @@ func (c *client) audit(r *host.Rand, on *session.Session, conn *db.Conn) error {
 	writeNote(c.env.Recorder, snapshotNote, s)
 	c.endOp(checkers.Committed, s.LSN)
 	return nil
+}
+
+// readWithPriority reads a snapshot, and makes the other clients wait if the last audits have all lost lock conflicts.
+// Without repeatable read an audit locks all tables, and busy writers can deadlock with every attempt.
+func (c *client) readWithPriority(r *host.Rand, conn *db.Conn, onReplica bool) (snapshot, error) {
+	const patience = 3
+	if c.auditConflicts >= patience && !c.env.Offers.Has(scenario.RepeatableRead) {
+		c.starvedAuditor = c
+	}
+
+	s, err := c.readSnapshot(r, conn, onReplica)
+	if c.starvedAuditor == c {
+		c.starvedAuditor = nil
+	}
+
+	if err == nil {
+		c.auditConflicts = 0
+	} else if session.IsContention(err) {
+		c.auditConflicts++
+	}
+	return s, err
 }

@@ -39,9 +39,14 @@ type driver struct {
 	auditedBoots  int     // writer boots before the last complete audit began
 	auditor       *client // the client that is auditing a recovery
 
+	auditConflicts int     // audits that have lost a lock conflict since the last complete one
+	starvedAuditor *client // the others begin no operation until its audit ends
+
 	commits    []commit
 	snapshots  []snapshot
 	writingOps map[int64]bool // by operation ID
+
+	writingTypes []bool // by index into Suite.Types: a transaction of the type has sent a write
 }
 
 var (
@@ -51,6 +56,7 @@ var (
 
 func newDriver(env *scenario.Env, s *Suite) (scenario.Driver, error) {
 	d := &driver{env: env, suite: s, integrity: session.Integrity{Env: env}, tables: []*row.Table{journal}, writingOps: map[int64]bool{}}
+	d.writingTypes = make([]bool, len(s.Types))
 	for _, t := range s.Tables {
 		d.tables = append(d.tables, t.Def)
 		if t.Rows == nil {
