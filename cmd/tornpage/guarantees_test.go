@@ -211,7 +211,7 @@ func TestFailoverBeforeAnyCommitTestsNothing(t *testing.T) {
 func TestDemandedDurabilityOfOtherWorkloads(t *testing.T) {
 	withPlan(t, "tornpage plan 1\nscenario ndb/bank ops=60 think=0s\nseed 1\nat 1ms quiet\n")
 	allowed, _ := expectExit(t, app.ExitClean, "run mine.plan")
-	require.Regexp(t, `\d+ acknowledged commits .*were lost`, allowed)
+	require.Regexp(t, `\d+ acknowledged commits? .*(was|were) lost`, allowed)
 
 	demanded, _ := expectExit(t, app.ExitViolation, "run mine.plan --set demand=durable-crash")
 	require.Contains(t, demanded, "durable-crash: broken")
