@@ -13,13 +13,19 @@ export GOFLAGS
 release=e7da6164 # programs that follow its manual must keep working
 
 # .ci/run skips these tests of the full tier, and .ci/soak runs them. Those of the first line compile
-# large programs, and those of the next two repeat runs or simulate for long.
-slow_tests='Zoo|Edit|PlantedBugsBreakGuarantees|StopWithDelve|PlaygroundInChromium'
+# large programs, and the others repeat runs or simulate for long.
+slow_tests='Zoo|Edit|PlantedBugsBreakGuarantees|StopWithDelve|PlaygroundInChromium|SavedFailureOutlastsAnUnrelatedEdit'
 slow_tests+='|RunsAreRepeatable|HashesDoNotDependOnTheRuntime|StrategiesDrawGoodPlans'
 slow_tests+='|SlowPlansPass|CorrectServers|Figures|ShortFormsAgreeWithPostgreSQL'
 slow_tests+='|NarrowExcusesHideNoBug|FailureNamesTheStrongestPromise|NamedPromiseSurvivesTheSweep'
+slow_tests+='|GuaranteesOfAllDesigns|MergeEqualsOneMachine|ServerIsScaledDown|PolicyWithALimitOfUptime'
+slow_tests+='|LateHeartbeatsAreAStall|CorrelatedLoadGroupsCommits|HuntsTearUnprotectedPages|StallNamesItsDependency'
+slow_tests+='|StatementsAgreeWithTheExportedHistory|ReportAgreesWithItselfAndItsReruns'
 slow_tests+='|RacesAgreeWithPostgres' # a real server's schedule differs from run to run
 slow_tests="^Test($slow_tests)\$"
+
+# .ci/run tests this package only in the quick tier, and .ci/soak in the full one.
+slow_package=tornpage/experiments/simtest/plaingo
 
 # tornpage runs the command line, building it on first use. The timeout only guards against a hang.
 tornpage() {
