@@ -93,10 +93,12 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			at 30s quiet`, "service broken"},
 
 		// An audit that always loses a lock conflict is a stall, although others commit.
-		{"ndb-dead-client-keeps-locks", `scenario ndb/bank clients=8 keys=4 think=0s
+		{"ndb-dead-client-keeps-locks", `tornpage plan 1
+			scenario ndb/bank clients=8 keys=4 think=0s
+			seed 2
 			after 40 client.operation kill db
 			after 1 service.resumed quiet
-			at 30s quiet`, "service broken"},
+			at 30s quiet`, "(?s)service broken.*the writer answered no read"},
 
 		// These two also show that the report of a wrong read names the server and the WAL record.
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
