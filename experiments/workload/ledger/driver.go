@@ -22,6 +22,8 @@ type driver struct {
 	session.Integrity
 	made    bool // somebody has seen all rows
 	indexed bool // the journal's second index was asked for
+
+	priority session.AuditPriority
 }
 
 func (l *driver) Client(share *scenario.Client) func(host.Machine) {
@@ -134,6 +136,7 @@ func (c *client) boot(m host.Machine) {
 			}
 			continue
 		}
+		c.l.priority.Yield(m, &c.Session)
 		conn := c.Connect(m, &r)
 		if conn == nil {
 			continue
@@ -233,7 +236,7 @@ func (c *client) audit(r *host.Rand, conn *db.Conn) bool {
 	if c.OnReplica {
 		a.Call = 0 // what has returned before need not have come to a replica
 	}
-	err := c.readAll(r, conn, &a)
+	err := c.l.priority.Audit(&c.Session, func() error { return c.readAll(r, conn, &a) })
 	if err == nil {
 		c.l.endAudit(i, a)
 	} else {

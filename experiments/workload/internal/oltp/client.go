@@ -26,9 +26,6 @@ func (c *client) run(m host.Machine) {
 	if c.openOp != noOp { // the process died during it
 		c.endOp(checkers.Unknown, 0)
 	}
-	if c.starvedAuditor == c {
-		c.starvedAuditor = nil
-	}
 	c.writer.Reset()
 	c.replica.Reset()
 	var r host.Rand
@@ -39,10 +36,7 @@ func (c *client) run(m host.Machine) {
 			continue
 		}
 
-		for c.starvedAuditor != nil && c.starvedAuditor != c {
-			m.Sleep(5 * time.Millisecond)
-		}
-
+		c.priority.Yield(m, &c.writer)
 		conn := c.writer.Connect(m, &r)
 		if conn != nil && c.awaitLoad(m, conn) && c.auditRecovery(m, r, conn) {
 			c.writer.Count(c.operate(m, &r, conn))
@@ -173,7 +167,11 @@ func (c *client) recordCommit(effects []effect) {
 // audit records a snapshot of all tables.
 func (c *client) audit(r *host.Rand, on *session.Session, conn *db.Conn) error {
 	c.beginOp(on)
-	s, err := c.readWithPriority(r, conn, on.OnReplica)
+	var s snapshot
+	err := c.priority.Audit(on, func() (err error) {
+		s, err = c.readSnapshot(r, conn, on.OnReplica)
+		return err
+	})
 	if err != nil {
 		c.endOp(on.Fail(err), 0)
 		return err
@@ -183,25 +181,4 @@ func (c *client) audit(r *host.Rand, on *session.Session, conn *db.Conn) error {
 	writeNote(c.env.Recorder, snapshotNote, s)
 	c.endOp(checkers.Committed, s.LSN)
 	return nil
-}
-
-// readWithPriority reads a snapshot, and makes the other clients wait if the last audits have all lost lock conflicts.
-// Without repeatable read an audit locks all tables, and busy writers can deadlock with every attempt.
-func (c *client) readWithPriority(r *host.Rand, conn *db.Conn, onReplica bool) (snapshot, error) {
-	const patience = 3
-	if c.auditConflicts >= patience && !c.env.Offers.Has(scenario.RepeatableRead) {
-		c.starvedAuditor = c
-	}
-
-	s, err := c.readSnapshot(r, conn, onReplica)
-	if c.starvedAuditor == c {
-		c.starvedAuditor = nil
-	}
-
-	if err == nil {
-		c.auditConflicts = 0
-	} else if session.IsContention(err) {
-		c.auditConflicts++
-	}
-	return s, err
 }

@@ -38,9 +38,7 @@ type driver struct {
 	loaded        bool
 	auditedBoots  int     // writer boots before the last complete audit began
 	auditor       *client // the client that is auditing a recovery
-
-	auditConflicts int     // audits that have lost a lock conflict since the last complete one
-	starvedAuditor *client // the others begin no operation until its audit ends
+	priority      session.AuditPriority
 
 	commits    []commit
 	snapshots  []snapshot
