@@ -53,7 +53,8 @@ func Workload() scenario.Workload {
 			{Key: "writes", Values: []string{"50", "30", "70"}},
 			{Key: "ops", Values: []string{"240"}},
 		},
-		UnreachedMarks: []string{"replica.applied", "replica.kept-for-fetch"}, // it never reads from replicas
+		// It never reads from replicas.
+		UnreachedMarks: []string{"replica.applied", "replica.cancelled", "replica.catalog-read", "replica.kept-for-fetch", "replica.waited-for-reads"},
 		New: func(env *scenario.Env) (scenario.Driver, error) {
 			return &driver{Integrity: session.Integrity{Env: env}, commitsReads: commitsReads(env.Values)}, nil
 		},
