@@ -171,9 +171,16 @@ func (x *Checked) stepsPending() bool {
 		return false
 	}
 
+	awaitsService := len(x.service.onResumed) > 0
 	for i, e := range x.effects.effects {
-		action := x.effects.steps[i].Action
-		if e.Event == 0 && faults.Disturbs(action) || e.Event != 0 && e.EndEvent == 0 && faults.Lasting(action) {
+		step := x.effects.steps[i]
+
+		// The clients reach faults.MarkResumed by finishing their shares, under the faults without an end.
+		if awaitsService && (step.Trigger.Mark == faults.MarkResumed || e.Event != 0 && step.For == 0) {
+			continue
+		}
+
+		if e.Event == 0 && faults.Disturbs(step.Action) || e.Event != 0 && e.EndEvent == 0 && faults.Lasting(step.Action) {
 			return true
 		}
 	}

@@ -84,6 +84,21 @@ func TestRepairsEndUnderLastingFaults(t *testing.T) {
 	}
 }
 
+// Without ops, the clients used to work until the faults ended, which waited for the clients to finish.
+func TestServiceResumesWithoutOps(t *testing.T) {
+	_, plan := parsePlan(t, `scenario quorum/register
+seed 1
+at 100ms kill s1
+after 1 service.resumed quiet
+at 10s quiet
+`)
+	r := runGreen(t, plan, run.Options{})
+
+	resumed := r.Effects[1]
+	require.NotZero(t, resumed.Event)
+	require.Less(t, resumed.At, 2*time.Second)
+}
+
 // One monitor gave up on a writer that it did not hear, one kept granting its lease, and the third was away. They used to stay like that.
 func TestTwoMonitorsAgreeOnTheWriter(t *testing.T) {
 	_, plan := parsePlan(t, `scenario failover/register
