@@ -3,6 +3,7 @@ package session
 import (
 	"time"
 
+	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 )
@@ -35,6 +36,13 @@ func (p *AuditPriority) Audit(s *Session, read func() error) error {
 	}
 
 	err := read()
+
+	// The transactions that are under way can hold their locks for longer than one lock timeout.
+	for retries := 0; p.auditor == s.Client && Code(err) == db.CodeDeadlock && retries < patience; retries++ {
+		_ = s.conn.Rollback() // if the connection has broken, read says so
+		err = read()
+	}
+
 	if p.auditor == s.Client {
 		p.auditor = nil
 	}

@@ -166,7 +166,8 @@ func (c *client) recordCommit(effects []effect) {
 
 // audit records a snapshot of all tables.
 func (c *client) audit(r *host.Rand, on *session.Session, conn *db.Conn) error {
-	c.beginOp(on)
+	c.auditOps[c.beginOp(on)] = true
+
 	var s snapshot
 	err := c.priority.Audit(on, func() (err error) {
 		s, err = c.readSnapshot(r, conn, on.OnReplica)

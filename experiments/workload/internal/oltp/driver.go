@@ -43,6 +43,7 @@ type driver struct {
 	commits    []commit
 	snapshots  []snapshot
 	writingOps map[int64]bool // by operation ID
+	auditOps   map[int64]bool // likewise
 
 	writingTypes []bool // by index into Suite.Types: a transaction of the type has sent a write
 }
@@ -54,6 +55,7 @@ var (
 
 func newDriver(env *scenario.Env, s *Suite) (scenario.Driver, error) {
 	d := &driver{env: env, suite: s, integrity: session.Integrity{Env: env}, tables: []*row.Table{journal}, writingOps: map[int64]bool{}}
+	d.auditOps = map[int64]bool{}
 	d.writingTypes = make([]bool, len(s.Types))
 	for _, t := range s.Tables {
 		d.tables = append(d.tables, t.Def)

@@ -143,7 +143,10 @@ func (d *driver) Journal() *checkers.Ledger {
 	return &e.ledger
 }
 
-func (d *driver) Writes(op *checkers.Op) bool { return d.writingOps[op.ID] }
+func (d *driver) Writes(op *checkers.Op) bool {
+	mayYetWrite := op.Outcome == checkers.Pending && !d.auditOps[op.ID] && slices.Contains(d.writingTypes, true)
+	return mayYetWrite || d.writingOps[op.ID]
+}
 
 func (d *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error {
 	auditor := session.NewAudit(d.env)
