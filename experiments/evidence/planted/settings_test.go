@@ -95,7 +95,7 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 		// An audit that always loses a lock conflict is a stall, although others commit.
 		{"ndb-dead-client-keeps-locks", `tornpage plan 1
 			scenario ndb/bank clients=8 keys=4 think=0s
-			seed 2
+			seed 7
 			after 40 client.operation kill db
 			after 1 service.resumed quiet
 			at 30s quiet`, "(?s)service broken.*the writer answered no read"},
