@@ -36,7 +36,7 @@
 //	HL5  What Open has handed out is durable when it returns, also what it found
 //	     in the machine's cache after a failed sync: it writes that again.
 //	HL6  Damage is told from the end: Open goes on behind it, and Lost and Scrub
-//	     name it.
+//	     name it. Chunks that one Open has lost are lost for every later one.
 //	HL7  A chunk has at most 1 GiB, and so has what waits to be written.
 //	HL8  The newest file is never dropped, so that no durable place is given twice.
 //	HL9  After an error of Run nothing more becomes durable.

@@ -176,9 +176,15 @@ func (r *recovery) lose(at Pos) {
 // write writes again what was not proven to be synced. It may only be in the
 // machine's cache: after a kill, or, worse, after a failed sync, behind which
 // the next one succeeds and proves nothing unless the bytes are written anew.
+//
+// It also writes damage back, because it may only have been misread. The caller acts on
+// the loss, by discarding pages for example, so those chunks must not return (rule HL6).
 func (r *recovery) write(start Pos) error {
 	w := &r.walk
 	from := max(r.synced, start)
+	if i := slices.IndexFunc(r.l.lost, func(at Pos) bool { return at >= start }); i >= 0 {
+		from = min(from, r.l.lost[i])
+	}
 	if w.at <= from {
 		return nil
 	}

@@ -67,6 +67,39 @@ func TestRot(t *testing.T) {
 	require.Positive(t, damaged)
 }
 
+// Chunks that a misdirected read has hidden from one Open do not return at the next (rule HL6).
+func TestMisreadChunksStayLost(t *testing.T) {
+	damaged := 0
+	rapid.Check(t, func(t *rapid.T) {
+		k := &rotten{cfg: hotlog.Config{FileSize: rapid.Int64Range(20_000, 90_000).Draw(t, "file size")}}
+		w := newWorld(t, rapid.Uint64().Draw(t, "seed"), simdisk.Config{}, func(m host.Machine) {
+			if l := k.open(m); m.Boot() == 1 {
+				k.fill(m, l, 40, 3000)
+			}
+		})
+		defer w.Close()
+		d, err := w.Disk("m", "d")
+		require.NoError(t, err)
+
+		bootWith := func(misreads simdisk.Rate) {
+			w.PowerOff("m")
+			w.PowerOn("m")
+			d.Set(simdisk.MisdirectRead, misreads)
+			w.BootAll()
+			let(t, w, time.Second)
+		}
+		bootWith(simdisk.Rate{})
+		bootWith(simdisk.Rate{Next: rapid.Uint32Range(1, 8).Draw(t, "misreads")})
+		found, lost := k.found, k.lost
+
+		bootWith(simdisk.Rate{})
+		require.Equal(t, found, k.found)
+		require.Equal(t, len(lost) > 0, len(k.lost) > 0)
+		damaged += len(lost)
+	})
+	require.Positive(t, damaged)
+}
+
 // holder is the file that a position is in, and where that begins.
 func holder(d *simdisk.Disk, at hotlog.Pos) (name string, start hotlog.Pos) {
 	for _, n := range d.List() {
