@@ -1,6 +1,9 @@
 package compute
 
 import (
+	"fmt"
+	"slices"
+
 	"tornpage/engine/db"
 	"tornpage/internal/embedded"
 )
@@ -19,6 +22,24 @@ func (e *Engine) WAL() db.WALState {
 		Inserted: max(e.pg.Last(), durable), Durable: durable,
 		Records: counts.Records, Images: counts.Images, Bytes: counts.LogBytes,
 	}
+}
+
+// InUse describes the locks, transactions, snapshots and pins that tasks hold now. None outlasts its work, so an idle engine has none.
+func (e *Engine) InUse() []string {
+	if !e.Serving() {
+		return nil
+	}
+
+	all := slices.Concat(e.lockTable.InUse(), e.locks.InUse())
+	if !e.reader { // a replica only follows the writer's transactions
+		for _, xid := range e.txns.RunningXIDs() {
+			all = append(all, fmt.Sprintf("the open transaction %d", xid))
+		}
+	}
+	if oldest := e.txns.Horizon(); oldest.Snapshots > 0 {
+		all = append(all, fmt.Sprintf("a snapshot at %v", oldest.LSN))
+	}
+	return append(all, e.pool.InUse()...)
 }
 
 // Oversized implements db.OversizeReporter.

@@ -18,9 +18,11 @@ import (
 func (x *checkedRun) FaultsEnded() {
 	x.commitsBeforeQuiet = len(x.Recorder.History.Commits)
 	x.working = workStreak{commits: x.commitsBeforeQuiet, lastCommit: x.QuietAt}
+	x.leaks.poll(x.World)
 }
 
 func (x *checkedRun) PollClients() {
+	x.leaks.poll(x.World)
 	x.extendStreak()
 	x.raiseTimeouts()
 	if load := x.slowLoadTime(); load > x.Env.InitTime {

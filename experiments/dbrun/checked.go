@@ -78,11 +78,14 @@ func (x *Run) load() run.Load {
 
 func (x *checkedRun) InitTime() time.Duration { return x.Env.InitTime }
 
-// BeforeCrash lets replicas and storage catch up, since the power cut would revive one that is stuck.
+// BeforeCrash lets the servers catch up and release their locks, since the power cut would revive one that is stuck.
 func (x *checkedRun) BeforeCrash() sim.Why {
 	why := x.awaitReplicas(x.commitsBeforeQuiet)
 	if why == sim.TimeUp && x.Topology.Repairing != nil {
-		return x.awaitRepairs()
+		why = x.awaitRepairs()
+	}
+	if why == sim.TimeUp {
+		why = x.awaitReleases()
 	}
 	return why
 }
@@ -116,6 +119,9 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 	}
 	if x.Topology.Repairing != nil {
 		all = append(all, VerdictOf("quiet", x.restless).WithCount(x.idlePeriods, "idle period"))
+	}
+	if x.leaks.err != nil {
+		all = append(all, VerdictOf("leaks", x.leaks.err))
 	}
 
 	x.noteExceptions(all)

@@ -86,6 +86,7 @@ func (x *Run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) sc
 
 func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine, st engine.Storage) {
 	x.Observer.EngineOpened(w, eng)
+	x.watchLeaks(m.Name(), eng.InUse)
 
 	// An old snapshot on the writer holds back cleanup, which a replica's old snapshots then never meet.
 	if r := m.Rand("rereader.writer", 0); x.Topology.Endpoints.Replica == "" || r.Chance(1, 3) {

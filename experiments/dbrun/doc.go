@@ -80,7 +80,11 @@
 // faults Topology.Availability covers. A period fails if writes, reads on the writer or connections to it have no
 // success for the time limit of progress plus Tolerance.Repair, although clients keep trying. A server that has
 // exited counts as dead unless restart.delay is set. A period that begins before any operation has
-// committed is not judged, nor is a run that is overloaded or fails another check.
+// committed is not judged, nor is a run that fails another check, except for slowness after the faults.
+//
+// leaks polls what writers, replicas and the data nodes of ndb hold, from the end of the faults on. Once the clients have
+// finished, whatever was held at an earlier poll must be released within 30 s, which work extends as above. The lock of
+// a vacuum is not judged. Like panic, this check is listed only if it fails.
 //
 // On quorum storage, service also allows a storage call 30 ms (two hedged reads and two lost
 // messages) while the caller is healthy and the write quorum has a node to spare. With none
@@ -98,6 +102,6 @@
 //     s, without a restart.
 //   - quiet: Quorum storage stops replacing segments within 10 s of the workload's end.
 //
-// Reading route: run.go, mode.go, compute.go; checked.go with exits.go, catchup.go and setup.go;
+// Reading route: run.go, mode.go, compute.go; checked.go with exits.go, catchup.go, leaks.go and setup.go;
 // replay.go, reread.go and origin.go; allowance.go; load.go.
 package dbrun

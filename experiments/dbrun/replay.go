@@ -66,6 +66,7 @@ func (x *Run) runReplica(m host.Machine, cfg replica.Config, f engine.Follower) 
 	if c.replica, err = replica.New(inspectedMachine{m, c.inspect}, cfg, c); err != nil {
 		return err
 	}
+	x.watchLeaks(m.Name(), c.replica.Engine().InUse)
 	x.startRereader(m, c.replica.Engine())
 	return c.replica.Run()
 }

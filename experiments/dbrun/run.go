@@ -93,6 +93,7 @@ type Run struct {
 	mostApplied  wal.LSN // by any boot of any replica
 	replay       replayResults
 	reread       rereadResults
+	leaks        leakChecker
 	witness      *oracle.Witness
 	loadInterval time.Duration
 	sampler      *Sampler
@@ -124,7 +125,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	}
 	x.Settings.Compute.Relational, x.Settings.Compute.AsyncCommit = s.Relational, set.AsyncCommit
 	x.Window.Measure = x.Window.Measure && mode != scenario.Served
-	x.Mode = BaseMode{x}
+	x.Mode, x.leaks.servers = BaseMode{x}, map[string]watchedServer{}
 	x.witness = cmp.Or(opt.Oracle, witnessOf(opt.Witness))
 	x.Observer = oracle.New(x.Recorder, x.Options.Checker, x.witness)
 
@@ -132,7 +133,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	x.Env = &scenario.Env{
 		Runner: x, Mode: ModeOf(&set, x.Window, mode), Plan: p, Values: v, Settings: &x.Settings, Hardware: scenario.ReadHardware(v),
 		Recorder: x.Recorder, Oracle: x.Observer.Oracle, Offers: s.Design.Offers, Opened: x.ownWriterOpened, Unprotected: x.Observer.NoteUnprotected,
-		Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed,
+		WatchLeaks: x.watchLeaks, Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed,
 	}
 	if x.Env.Mode != scenario.Checked { // the setting has no effect, and the caller warns of that
 		x.Demanded = 0

@@ -68,6 +68,9 @@ type Env struct {
 	Unprotected func(server string, p *page.Page)
 	// Opened is set by the runner. A writer with OwnEngine calls it after Serve.
 	Opened func(host.Machine, db.Backend)
+	// WatchLeaks is set by the runner. A server with OwnEngine may call it at each start, with a function that describes
+	// the locks and transactions that it holds. The check "leaks" fails if one of them outlasts the clients.
+	WatchLeaks func(process string, inUse func() []string)
 
 	// InitTime is optionally set by a Driver to how long the user's sql.init took. Clients
 	// cannot commit meanwhile, so the check of their progress allows that much longer.

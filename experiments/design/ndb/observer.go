@@ -55,6 +55,7 @@ func (o *observer) events() ndb.Events {
 	if c := o.check; c != nil {
 		e.Served, e.Prepared, e.Applied, e.Installed, e.Decided = c.served, c.prepared, c.applied, c.installed, c.decided
 		e.Sending, e.Handling = c.sending, c.handling
+		e.Started = func(node ndb.NodeID, inUse func() []string) { o.env.WatchLeaks(o.cfg.DataNodes[node], inUse) }
 	}
 	return e
 }

@@ -92,13 +92,22 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			after 1 service.resumed quiet
 			at 30s quiet`, "service broken"},
 
-		// An audit that always loses a lock conflict is a stall, although others commit.
+		// An audit that always loses a lock conflict is a stall, although others commit and a client later seems merely overloaded.
 		{"ndb-dead-client-keeps-locks", `tornpage plan 1
 			scenario ndb/bank clients=8 keys=4 think=0s
-			seed 7
+			seed 4
 			after 40 client.operation kill db
 			after 1 service.resumed quiet
 			at 30s quiet`, "(?s)service broken.*the writer answered no read"},
+
+		// Clients that get past a leak do not excuse it, nor does a writer that is busy with vacuum.
+		{"ndb-dead-client-keeps-locks", `tornpage plan 1
+			scenario ndb/bank clients=8 keys=4 think=0s
+			seed 12
+			after 40 client.operation for 20ms kill db`, "leaks broken.*holds the open transaction"},
+		{"failed-read-keeps-pin", `scenario local/bank keys=200 ops=100
+			config disk.profile=hdd disk.cache=1 pool.pages=16 heap.lines=4 vacuum.nap=5ms vacuum.threshold=1
+			after 20 client.operation for 10ms disk db-m/data eio-read`, "leaks broken.*holds a pin"},
 
 		// These two also show that the report of a wrong read names the server and the WAL record.
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},

@@ -146,6 +146,7 @@ var otherChecks = []CheckInfo{
 	{"synced", DesignRule, ShowsLoss, "acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
 	{"catch-up", Availability, 0, "replicas catch up once faults end", "A replica did not catch up."},
 	{"quiet", Availability, 0, "repairs end once faults end", "Storage kept repairing itself without any fault."},
+	{"leaks", Availability, 0, "servers release their locks, snapshots and pins once clients have left", "A server never released a lock, a snapshot or a pin."},
 	{"exits", Availability, 0, "servers exit only with errors that their design expects after the faults", "A server exited with an unexpected error."},
 	{"events", Availability, 0, "the run finishes within its event limit", "The run exceeded its event limit."},
 	{"needs", DesignRule, 0, "vacuum keeps exactly the row versions that replicas need", "Vacuum did not follow the replicas' feedback."},

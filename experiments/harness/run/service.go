@@ -200,9 +200,9 @@ func (s *serviceChecker) needsWork() bool {
 
 // addVerdict adds the result to that of the design's own check of this name, if it has one.
 func (s *serviceChecker) addVerdict(r *Result) {
-	// A stall says nothing about availability if it follows from another failure, or if the load alone is too much.
-	isExplained := r.Overloaded || !checkers.Worst(r.Verdicts).Green()
-	if isExplained || s.stall == nil && s.commits == 0 {
+	// A stall says nothing about availability if it follows from another failure. Slowness after the faults is no such cause.
+	isCause := func(v checkers.Verdict) bool { return !v.Green() && !v.Evidence.TimedOut }
+	if slices.ContainsFunc(r.Verdicts, isCause) || s.stall == nil && s.commits == 0 {
 		return
 	}
 

@@ -290,6 +290,24 @@ func TestSleepingScriptIsNoStall(t *testing.T) {
 	require.Equal(t, checkers.Holds, v.Result, v.What)
 }
 
+// Only the first run of the script sleeps. Its client loses power meanwhile, and finishes long before that statement does.
+func TestAbandonedStatementIsNoLeak(t *testing.T) {
+	const script = `INSERT INTO t VALUES (1);
+SELECT count(*) AS n FROM t \gset
+\if :n = 1
+BEGIN;
+INSERT INTO t VALUES (2);
+SELECT pg_sleep(55);
+COMMIT;
+\endif
+`
+	params := "clients=1 ops=2 timeout=60s" + scriptParams(t, "CREATE TABLE t (n int)", script)
+
+	m := measureWithOptions(t, "tornpage plan 1\nscenario local/sql "+params+"\nseed 1\nat 1s for 10ms power-off c1-m\n", run.Options{})
+	require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
+	require.Greater(t, m.TimeOf(m.FinalEvent), 55*time.Second)
+}
+
 func TestUntestedProgressWarns(t *testing.T) {
 	v := progressUnder(t, ingest.Workload(), "clients=1 ops=2 after=0", func(*sim.World) {})
 	require.True(t, v.Vacuous())

@@ -6,6 +6,7 @@ package datanode
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"tornpage/engine/db"
@@ -52,9 +53,23 @@ func Run(m host.Machine, cfg *proto.Config) {
 		m.Exit(fmt.Errorf("the data is partitioned over %d node groups, but only %d data nodes are configured", groups, len(cfg.DataNodes)))
 	}
 	n.self, n.bootedAt = n.mesh.Self, m.Now()
+	if started := cfg.Events.Started; started != nil {
+		started(n.self, n.inUse)
+	}
 	n.mesh.Start(cfg.Threads)
 	n.announceWaiting()
 	n.runLocalCheckpoints()
+}
+
+// inUse describes the transactions that this node coordinates, or holds locks for.
+func (n *node) inUse() (all []string) {
+	for _, id := range slices.Sorted(maps.Keys(n.transactions)) {
+		all = append(all, fmt.Sprintf("the open transaction %#x of %s", id, n.cfg.Names()[n.transactions[id].Client]))
+	}
+	for _, b := range n.sortedBranches() {
+		all = append(all, fmt.Sprintf("the locks of transaction %#x", b.txn))
+	}
+	return all
 }
 
 // serves reports whether the node still works in the given view.

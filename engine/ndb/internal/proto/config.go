@@ -65,6 +65,8 @@ type Config struct {
 
 // Events reports what data nodes do. Every field is optional, and none may block.
 type Events struct {
+	// Started gives a function that describes the transactions which a new data node has open, with their locks.
+	Started func(node NodeID, inUse func() []string)
 	// Sent is called for each message, on all kinds of node.
 	Sent func(from, to NodeID, kind string)
 	// Sending and Handling give each message before it leaves and before it is handled. They
