@@ -12,6 +12,7 @@ import (
 // that is published.
 func (e *Engine) commit(w *work, xid uint32) db.Outcome {
 	if err := e.admitSmall(); err != nil {
+		e.abort(w, xid)
 		return aborted(db.WhyStorage, err)
 	}
 	f, err := e.pool.Pin(page.StatusID(xid))
