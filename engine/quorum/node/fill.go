@@ -201,8 +201,13 @@ func (n *node) lend(to host.Addr, m *wire.Message) {
 	s := n.segment(m.Group)
 	out := wire.Message{Kind: wire.Copied, Group: m.Group, Epoch: m.Epoch, ID: m.ID}
 	switch {
-	case s == nil || s.epoch != m.Epoch || s.mixed || s.logOnly || s.origin != nil || s.applied < max(m.Need, s.making):
-		// Pages that are too old are not lent: lent ones stay as they are.
+	case s == nil || s.epoch != m.Epoch || s.mixed || s.logOnly || s.origin != nil:
+		out.Status = wire.Unknown
+	case s.applied < max(m.Need, s.making):
+		// Pages that are too old are not lent: lent ones stay as they are. The peer's own were made
+		// below some floor (rule G3). After a restart, and without a writer, nobody else would tell it.
+		s.vdl, s.floor = max(s.vdl, m.Need), max(s.floor, m.Need)
+		n.wake(s)
 		out.Status = wire.Unknown
 	case m.At != 0 && (m.At != s.applied || int(m.Count) > len(s.list)):
 		out.Status = wire.TooOld // or this is another boot, which has listed nothing
