@@ -111,7 +111,13 @@ func (n *nodeChecker) writingLog(f *watch.File, b []byte, off int64) (durable fu
 	b = slices.Clone(b)
 	var entries []*entry
 	var steps []func()
-	hotlog.EachBody(b, func(body []byte) {
+
+	// Recovery writes synced chunks again. Their promises and states must not replace newer ones.
+	alreadySynced := 0
+	if !n.serving {
+		alreadySynced = min(max(0, len(n.content[f])-int(off)), len(b))
+	}
+	hotlog.EachBody(b[alreadySynced:], func(body []byte) {
 		m := &n.chunk
 		if !node.DecodeChunk(body, m) {
 			return
