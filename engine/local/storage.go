@@ -191,6 +191,9 @@ func (s *Storage) Floor() wal.LSN {
 // Durable is the end of the log that was synced.
 func (s *Storage) Durable() wal.LSN { return s.durable.LSN() }
 
+// End is the end of the log that was appended.
+func (s *Storage) End() wal.LSN { return s.ins.End }
+
 // WaitDurable blocks until the log is synced up to lsn.
 func (s *Storage) WaitDurable(lsn wal.LSN) error { return s.await(lsn) }
 

@@ -83,6 +83,9 @@ func (p *pair) newWriter(m host.Machine, eng *compute.Engine, onWake func()) *st
 			p.checkRetention(m.Name(), writer)
 		}
 	}), cfg, eng.Pool())
+	if earlier := p.lag.writer; earlier != nil {
+		p.retention.earlierEnd = max(p.retention.earlierEnd, earlier.Storage.End())
+	}
 	p.lag.writer = writer
 	p.env.Recorder.Narrative.KeepsWAL(m.Name(), func() string {
 		if p.writer != m.Name() || p.retention.newerEnd >= writer.Control().Redo {

@@ -22,12 +22,14 @@ type retentionChecker struct {
 
 	// The two highest LSNs at which the standby's WAL was seen to end, on that timeline.
 	olderEnd, newerEnd wal.LSN
+	// earlierEnd is the highest LSN that the writer's earlier boots have appended there.
+	earlierEnd wal.LSN
 }
 
 // noteStandbyFlush is called when a standby that follows the writer syncs WAL.
 func (r *retentionChecker) noteStandbyFlush(timeline uint64) {
 	if r.timeline != timeline {
-		r.timeline, r.olderEnd, r.newerEnd = timeline, 0, 0
+		r.timeline, r.olderEnd, r.newerEnd, r.earlierEnd = timeline, 0, 0, 0
 	}
 	if end := r.standby.Flushed; end > r.newerEnd {
 		r.olderEnd, r.newerEnd = r.newerEnd, end
@@ -49,9 +51,9 @@ func (p *pair) checkRetention(name string, writer *standby.Writer) {
 		needed = r.newerEnd
 	}
 
-	// The writer counts from the end of its WAL buffer, which can be ahead of its disk.
-	cfg, lag := p.storageConfig(), uint64(writer.Storage.Durable()-needed)
-	if lag+2*uint64(cfg.WALBuffer) < cfg.HeldLog {
+	// The writer counts from the end of its WAL buffer. An earlier boot may have lost that end in a crash.
+	cfg, lag := p.storageConfig(), uint64(max(writer.Storage.End(), r.earlierEnd)-needed)
+	if lag <= cfg.HeldLog {
 		r.Fail("%s no longer had the WAL for its standby, which was only %d bytes behind; wal.held is %d bytes", name, lag, cfg.HeldLog)
 	}
 }
