@@ -20,10 +20,11 @@ type Impairment uint8
 const (
 	Stopped     Impairment = 1 << iota // it is killed, or has no power
 	Paused                             // it does not run, but keeps its connections
-	BadLink                            // some of its messages are lost or late, perhaps in one direction only
+	BadLink                            // some of its messages are lost, perhaps in one direction only
+	SlowLink                           // some of its messages are late
 	SlowDisk                           // a disk is up to four times slower
 	LateSyncs                          // a disk is slower still, or delays each sync by up to 100 ms
-	HungDisk                           // a disk does not answer, or takes longer still
+	HungDisk                           // a disk does not answer; one that takes longer still has LateSyncs too
 	FailingDisk                        // a disk returns errors, is full, or has lost data
 
 	AnyImpairment = 1<<iota - 1
@@ -67,10 +68,10 @@ type Availability []Tolerance
 // under returns the processes of a host, a machine or a zone.
 func (av Availability) Covers(active []Action, under func(End) []string) (repair time.Duration, ok bool) {
 	impaired := Impaired{}
-	var links [][2][]string
+	var links []faultyLink
 	for _, a := range active {
 		if target := Describe(a).Target; target.Peer.Name != "" {
-			links = append(links, [2][]string{under(End(target.On)), under(End(target.Peer))})
+			links = append(links, faultyLink{linkImpairmentOf(a), under(End(target.On)), under(End(target.Peer))})
 		} else {
 			impaired = impaired.with(impairmentOf(a), under(End(target.On)))
 		}
@@ -78,21 +79,35 @@ func (av Availability) Covers(active []Action, under func(End) []string) (repair
 	return av.coversLinks(impaired, links)
 }
 
-// coversLinks tries to blame each bad link on one of its ends.
-func (av Availability) coversLinks(impaired Impaired, links [][2][]string) (repair time.Duration, ok bool) {
+// faultyLink is a fault between the processes of two ends.
+type faultyLink struct {
+	of       Impairment
+	from, to []string
+}
+
+func linkImpairmentOf(a Action) Impairment {
+	if slices.Contains(a.Kinds(), KindDelay) {
+		return SlowLink
+	}
+	return BadLink
+}
+
+// coversLinks tries to blame each faulty link on one of its ends.
+func (av Availability) coversLinks(impaired Impaired, links []faultyLink) (repair time.Duration, ok bool) {
 	if repair, ok = av.covers(impaired); !ok {
 		return 0, false
 	}
 
-	isBlamed := func(end []string) bool { return impaired.Count(BadLink, end...) == len(end) }
-	i := slices.IndexFunc(links, func(l [2][]string) bool { return !isBlamed(l[0]) && !isBlamed(l[1]) })
+	i := slices.IndexFunc(links, func(l faultyLink) bool {
+		return impaired.Count(l.of, l.from...) < len(l.from) && impaired.Count(l.of, l.to...) < len(l.to)
+	})
 	if i < 0 {
 		return repair, true
 	}
-	if repair, ok = av.coversLinks(impaired.with(BadLink, links[i][0]), links[i+1:]); ok {
+	if repair, ok = av.coversLinks(impaired.with(links[i].of, links[i].from), links[i+1:]); ok {
 		return repair, true
 	}
-	return av.coversLinks(impaired.with(BadLink, links[i][1]), links[i+1:])
+	return av.coversLinks(impaired.with(links[i].of, links[i].to), links[i+1:])
 }
 
 func (av Availability) covers(impaired Impaired) (repair time.Duration, ok bool) {
@@ -132,7 +147,7 @@ func impairmentOf(a Action) (im Impairment) {
 		case KindPause:
 			im |= Paused
 		case KindSlowNIC:
-			im |= BadLink
+			im |= SlowLink
 		case KindStall:
 			im |= HungDisk
 		case KindSlowDisk:
@@ -151,7 +166,24 @@ func slowness(f DiskFaults) Impairment {
 	case f.Slow <= lateSyncsFactor && f.SyncDelay <= lateSyncsDelay:
 		return LateSyncs
 	}
-	return HungDisk
+	return LateSyncs | HungDisk // it depends on a design's timeouts whether it waits for such a disk, or replaces it
+}
+
+// Disrupts reports whether an action does more to its target than a SlowDisk, which no design has to repair.
+func Disrupts(a Action) bool { return impairmentOf(a)&^SlowDisk != 0 }
+
+// Silences reports whether an action can leave a client's request to a server without any answer.
+// A kill cannot, because the machine resets the connections.
+func Silences(a Action, server, client string, under func(End) []string) bool {
+	target := Describe(a).Target
+	has := func(end End, process string) bool { return slices.Contains(under(end), process) }
+
+	on, peer := End(target.On), End(target.Peer)
+	if peer.Name != "" {
+		return has(on, server) && has(peer, client) || has(on, client) && has(peer, server)
+	}
+	_, isKill := a.(Kill)
+	return !isKill && Disrupts(a) && has(on, server)
 }
 
 // Damages reports whether an action leaves a disk with wrong or missing data, also after it has ended.

@@ -124,7 +124,8 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		addFailover(env, &t, cfg, check)
 	} else {
 		// A zone that is slow but makes progress stays current, and slows every commit.
-		t.Availability = faults.Availability{{Servers: zoneB.servers(), Of: faults.AnyImpairment &^ (faults.SlowDisk | faults.LateSyncs), AtOnce: 3, Repair: cfg.Degrade}}
+		const delays = faults.SlowDisk | faults.LateSyncs | faults.SlowLink // commits wait for a mirror that answers within cfg.Degrade
+		t.Availability = faults.Availability{{Servers: zoneB.servers(), Of: faults.AnyImpairment &^ delays, AtOnce: 3, Repair: cfg.Degrade}}
 	}
 	diskcheck.Add(env, &t)
 	return t, nil

@@ -32,7 +32,7 @@ func (v *volume) canRebuild(impaired faults.Impaired) bool {
 	const faulty = faults.AnyImpairment &^ faults.SlowDisk
 
 	// A monitor sees only its own links, and takes a node that keeps restarting for healthy.
-	if impaired.Count(faults.BadLink|faults.LateSyncs|faults.FailingDisk, nodes...) > 0 {
+	if impaired.Count(faults.BadLink|faults.SlowLink|faults.LateSyncs|faults.FailingDisk, nodes...) > 0 {
 		return false
 	}
 

@@ -12,25 +12,28 @@ import (
 // serviceChecker verifies that commits and reads on the writer resume while faults last, if the design
 // declares that it serves through them. It is the clients' part of the check "service".
 //
-// It divides a run into periods in which the same faults are active. Clients report each attempt, so one that is idle, or
+// It divides a run into periods, in each of which the design must recover once. Clients report each attempt, so one that is idle, or
 // waits for a replica, is no evidence of a stall.
 type serviceChecker struct {
-	x      *Checked
-	exited []faults.Action // kills that stand for the processes which have exited, and which nothing restarts
+	x       *Checked
+	exited  []faults.Action // kills that stand for the processes which have exited, and which nothing restarts
+	writers []string        // the servers that clients have taken for the writer
 
-	period  servicePeriod
-	commits int // in the periods that were judged
-	stall   *checkers.Verdict
+	period    servicePeriod
+	commits   int // in the periods that were judged
+	stall     *checkers.Verdict
+	isPatient bool // makePatient has been called
 
 	onResumed []func() // of the steps that wait for faults.MarkResumed
 }
 
-// servicePeriod is a time in which no fault begins or ends.
+// servicePeriod is the time in which the design must serve again: from one fault's beginning to the next one's.
 type servicePeriod struct {
 	from        time.Duration
-	faults      []faults.Action
-	isTemporary bool // one of them will end by itself
-	isOwed      bool // the design declares that it serves through them
+	began       []faults.Action // the faults at that time
+	faults      []faults.Action // those that are active now
+	isTemporary bool            // one of them will end by itself
+	isOwed      bool            // the design declares that it serves through them
 	repair      time.Duration
 
 	commits int // of writes that began in the period
@@ -52,15 +55,15 @@ type failureStreak struct {
 	lastSuccess time.Duration
 	from        time.Duration
 	attempts    int
+	published   int           // the server's commits before the first of them ended
 	waited      time.Duration // by all of them together
 }
 
-// faultsChanged begins a new period. s may be nil.
+// faultsChanged notes that a fault has begun or ended. s may be nil.
 func (s *serviceChecker) faultsChanged() {
 	if s == nil || len(s.x.Availability) == 0 {
 		return
 	}
-	s.endPeriod()
 
 	x := s.x
 	next := servicePeriod{from: x.World.Now()}
@@ -75,9 +78,20 @@ func (s *serviceChecker) faultsChanged() {
 	}
 
 	// Creating a database may need every server, so nothing is owed before it has served once.
-	next.faults = active
-	if len(active) > 0 && !x.inj.Quiet() && x.AnyClientCommitted(0, next.from) {
+	next.began, next.faults = active, active
+	isOver := x.inj.Quiet() || len(active) == 0 && x.Quiet() // the check "progress" takes over
+	if !isOver && x.AnyClientCommitted(0, next.from) {
 		next.repair, next.isOwed = x.Availability.Covers(active, faults.OnSim{World: x.World}.Under)
+	}
+
+	// Only a fault that may need a repair of its own restarts the clock. Otherwise a series of harmless ones would hide a stall.
+	last := s.period
+	needsRepair := func(a faults.Action) bool { return !slices.Contains(last.faults, a) && faults.Disrupts(a) }
+	if last.isOwed && next.isOwed && !slices.ContainsFunc(active, needsRepair) {
+		next.from, next.began, next.streaks = last.from, last.began, last.streaks
+		next.repair = max(last.repair, next.repair)
+	} else {
+		s.endPeriod()
 	}
 	s.period = next
 }
@@ -109,7 +123,7 @@ func (s *serviceChecker) countCommits() {
 
 // noteOperations records a client's operations since Next: those that are pending, or else those that have ended.
 func (s *serviceChecker) noteOperations(c *Client, pending bool) {
-	if !s.period.isOwed || c.onReplica {
+	if c.onReplica {
 		return
 	}
 
@@ -119,6 +133,7 @@ func (s *serviceChecker) noteOperations(c *Client, pending bool) {
 		if op.Worker != c.Worker || pending != (op.Outcome == checkers.Pending) {
 			continue
 		}
+		s.noteWriter(op.Host)
 
 		kind, committed := writeRequest, op.Outcome == checkers.Committed
 		if onlyCompared := committed && op.Kind == checkers.CAS && !op.OK; onlyCompared || c.all.Writes != nil && !c.all.Writes(op) {
@@ -136,7 +151,7 @@ func (s *serviceChecker) noteOperations(c *Client, pending bool) {
 // noteAttempt records one request, and fails the check if its kind has had no success for too long.
 func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration, succeeded bool) {
 	p := &s.period
-	if !p.isOwed || end < p.from {
+	if !p.isOwed || end < p.from || len(p.faults) == 0 && s.x.Quiet() {
 		return
 	}
 
@@ -145,21 +160,25 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 	if streak.attempts == 0 || from < streak.from {
 		streak.from = from
 	}
+	published := len(s.x.Recorder.History.Commits)
+	if streak.attempts == 0 {
+		streak.published = published
+	}
 	streak.attempts++
 	streak.waited += max(0, end-from)
 
+	// Clients that have waited for longer are patient enough.
+	length := end - streak.from
+	mayBeSlow := !succeeded && published > streak.published && s.bound()/4 < length && length <= s.bound()/2
+	if mayBeSlow && !s.isPatient {
+		s.makePatient()
+		return
+	}
+
 	// On an idle database, two conflicts can lie far apart.
 	isInsistent := streak.attempts >= suspiciousFailures || streak.waited >= s.bound()/2
-	if end-streak.from > s.bound() && isInsistent && s.stall == nil {
-		// What is covered can depend on the servers' roles. A segment may have begun to move to a node that had just hung.
-		if _, p.isOwed = s.x.Availability.Covers(p.faults, faults.OnSim{World: s.x.World}.Under); !p.isOwed {
-			return
-		}
-
-		what := [...]string{"no write committed", "the writer answered no read", "no client reached the writer"}[kind]
-		s.stall = &checkers.Verdict{Check: "service", Result: checkers.Broken, Evidence: checkers.Evidence{Event: int64(s.x.World.Event())},
-			What: fmt.Sprintf("%s from %v to %v: longer than %v, although the design declares that it serves through the faults that lasted from %v",
-				what, streak.from.Round(time.Millisecond), end.Round(time.Millisecond), s.bound(), p.from.Round(time.Millisecond))}
+	if length > s.bound() && isInsistent && s.stall == nil {
+		s.judgeStall(kind, streak.from, end)
 	}
 
 	if succeeded {
@@ -169,6 +188,27 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 			p.commits++
 		}
 	}
+}
+
+// judgeStall fails the check for requests that have had no success between two times, unless the faults explain that.
+func (s *serviceChecker) judgeStall(kind requestKind, from, to time.Duration) {
+	p, bound := &s.period, s.bound()+s.waitsForLostServers()
+	if to-from <= bound {
+		return
+	}
+
+	// What is covered can depend on the servers' roles. A segment may have begun to move to a node that had just hung.
+	if _, p.isOwed = s.x.Availability.Covers(p.faults, faults.OnSim{World: s.x.World}.Under); !p.isOwed {
+		return
+	}
+
+	what := [...]string{"no write committed", "the writer answered no read", "no client reached the writer"}[kind]
+	although := fmt.Sprintf("the design declares that it serves through the faults that lasted from %v", p.from.Round(time.Millisecond))
+	if len(p.began) == 0 {
+		although = "no fault was active"
+	}
+	s.stall = &checkers.Verdict{Check: "service", Result: checkers.Broken, Evidence: checkers.Evidence{Event: int64(s.x.World.Event())},
+		What: fmt.Sprintf("%s from %v to %v: longer than %v, although %s", what, from.Round(time.Millisecond), to.Round(time.Millisecond), bound, although)}
 }
 
 // needsWork reports whether clients must go beyond their share, to show that the database serves. Otherwise it may reach faults.MarkResumed.

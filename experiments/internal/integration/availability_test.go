@@ -34,7 +34,7 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 	d := localdesign.Design()
 	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
 		topology := localdesign.Topology(env, func(m host.Machine) { localdesign.Boot(env, m) })
-		topology.Availability = faults.Availability{{Servers: []string{"db"}, Of: faults.HungDisk | faults.Stopped | faults.Paused, AtOnce: 1}}
+		topology.Availability = faults.Availability{{Servers: []string{"db"}, Of: faults.HungDisk | faults.Stopped | faults.Paused | faults.BadLink, AtOnce: 1}}
 		return topology, nil
 	}
 	sc, err := experiments.Compose(d, register.Workload())
@@ -46,7 +46,10 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 		{"connections", "", "at 100ms kill db\nat 3s quiet", "no client reached the writer"},
 		{"patient clients", "writes=100 timeout=1m", "at 100ms disk db-m/wal stall\nat 3s quiet", "no write committed"},
 		{"clients beyond their share", "writes=100 ops=8", "after 4 client.operation disk db-m/wal stall\nafter 1 service.resumed quiet\nat 1m quiet", "no write committed"},
+		{"harmless faults meanwhile", "writes=100", "at 100ms disk db-m/wal stall\nat 1s for 1s disk db-m/data slow=2x\nat 3s quiet", "no write committed"},
+		{"commits without replies", "writes=100 keys=1000", "at 100ms cut db -> zone c\nat 3s quiet", "longer than 2s"},
 		{"brief stall", "writes=100", "at 100ms for 1500ms disk db-m/wal stall", ""},
+		{"undeclared delay", "writes=100", "at 100ms link db -> zone c delay=3s\nat 3s quiet", ""},
 		{"undeclared fault", "writes=100", "at 100ms disk db-m/wal full\nat 3s quiet", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -58,6 +61,42 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 			require.Equal(t, c.want == "", r.Green(), "%v", r.Verdicts)
 			require.Contains(t, serviceOf(r).What, c.want)
 		})
+	}
+}
+
+// A stall that no fault explains fails, although a later fault ends it.
+func TestStallBetweenFaultsIsFound(t *testing.T) {
+	d := localdesign.Design()
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		return localdesign.Topology(env, func(m host.Machine) {
+			env.World.SetStall("db-m", "wal", false)
+			if m.Boot() == 2 {
+				env.World.At(time.Second, func() { env.World.SetStall("db-m", "wal", true) })
+			}
+			localdesign.Boot(env, m)
+		}), nil
+	}
+	sc, err := experiments.Compose(d, register.Workload())
+	require.NoError(t, err)
+
+	plan, err := faults.Parse("test", "tornpage plan 1\nscenario "+sc.Name+" writes=100\nseed 1\nat 100ms for 1ms kill db\nat 4s for 1ms kill db\n")
+	require.NoError(t, err)
+	r, err := sc.Run(plan, run.Options{})
+	require.NoError(t, err)
+	require.Contains(t, serviceOf(r).What, "no fault was active")
+}
+
+// The database serves in each plan. Only the clients' timeout is too short for a slow server, or long for a lost one.
+func TestClientTimeoutIsNoStall(t *testing.T) {
+	for _, text := range []string{
+		"scenario local/register\nconfig disk.sync=50ms\nat 2s for 40s disk db-m/wal slow=4x",
+		"scenario local/register timeout=20ms\nconfig disk.profile=hdd\nat 1s for 8s disk db-m/wal slow=4x",
+		"scenario failover/register timeout=3s\nat 300ms for 4s pause db",
+		"scenario failover/register timeout=30s\nat 300ms for 4s pause db\nat 5s quiet",
+		"scenario cache/register timeout=3s clients=1\nat 300ms for 4s pause proxy2",
+	} {
+		_, plan := parsePlan(t, "seed 1\n"+text+"\n")
+		runGreen(t, plan, run.Options{})
 	}
 }
 
@@ -115,6 +154,14 @@ at 4s quiet
 func TestClientLeavesPausedProxy(t *testing.T) {
 	for seed := range 8 {
 		_, plan := parsePlan(t, fmt.Sprintf("scenario cache/register clients=1 timeout=1500ms\nseed %d\nat 200ms pause proxy1\nat 5s quiet\n", seed))
+		runGreen(t, plan, run.Options{})
+	}
+}
+
+// The mirror answers just in time, so it is kept, and each commit waits for several of its answers.
+func TestSlowMirrorIsNoStall(t *testing.T) {
+	for seed, fault := range map[int]string{2: "disk vol2-m/volume sync-delay=180ms", 6: "link standby -> db delay=180ms"} {
+		_, plan := parsePlan(t, fmt.Sprintf("scenario mirrored/register\nseed %d\nat 300ms for 8s %s\n", seed, fault))
 		runGreen(t, plan, run.Options{})
 	}
 }

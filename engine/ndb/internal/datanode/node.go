@@ -61,7 +61,7 @@ func Run(m host.Machine, cfg *proto.Config) {
 	n.runLocalCheckpoints()
 }
 
-// inUse describes the transactions that this node coordinates, or holds locks for.
+// inUse describes the transactions that this node coordinates, and its locks.
 func (n *node) inUse() (all []string) {
 	for _, id := range slices.Sorted(maps.Keys(n.transactions)) {
 		all = append(all, fmt.Sprintf("the open transaction %#x of %s", id, n.cfg.Names()[n.transactions[id].Client]))
@@ -69,7 +69,7 @@ func (n *node) inUse() (all []string) {
 	for _, b := range n.sortedBranches() {
 		all = append(all, fmt.Sprintf("the locks of transaction %#x", b.txn))
 	}
-	return all
+	return append(all, n.store.InUse()...)
 }
 
 // serves reports whether the node still works in the given view.

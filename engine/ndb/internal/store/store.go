@@ -6,6 +6,7 @@
 package store
 
 import (
+	"fmt"
 	"hash/crc32"
 	"maps"
 	"slices"
@@ -207,6 +208,16 @@ func (s *Store) tableIDs() []proto.TableID { return slices.Sorted(maps.Keys(s.ta
 
 // Filter selects rows by their place in the hash map.
 type Filter func(proto.TableID, proto.Bucket) bool
+
+// InUse describes the exclusive table locks.
+func (s *Store) InUse() (all []string) {
+	for _, id := range s.tableIDs() {
+		if owner := s.tables[id].Exclusive; owner != 0 {
+			all = append(all, fmt.Sprintf("a lock on table %d for transaction %#x", id, owner))
+		}
+	}
+	return all
+}
 
 // Purge removes the tables that are not in the catalog, and the rows that keep rejects.
 func (s *Store) Purge(keep Filter) {
