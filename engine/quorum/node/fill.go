@@ -153,7 +153,7 @@ func (n *node) copyFrom(s *segment, peer host.Addr) (ok bool) {
 			c.got.WaitFor(int64(until - n.m.Now()))
 		}
 		switch {
-		case !c.done && c.at == 0:
+		case !c.done && c.count == 0:
 			return false // perhaps it is down: another one may be well
 		case !c.done:
 			tries++
@@ -200,6 +200,9 @@ func (n *node) filledFrom(s *segment, c *copying) (done bool, err error) {
 func (n *node) lend(to host.Addr, m *wire.Message) {
 	s := n.segment(m.Group)
 	out := wire.Message{Kind: wire.Copied, Group: m.Group, Epoch: m.Epoch, ID: m.ID}
+
+	// m.At cannot tell this. After a restart, a segment can have pages that count as of LSN 0.
+	isFirst := m.Count == 0
 	switch {
 	case s == nil || s.epoch != m.Epoch || s.mixed || s.logOnly || s.origin != nil:
 		out.Status = wire.Unknown
@@ -209,14 +212,14 @@ func (n *node) lend(to host.Addr, m *wire.Message) {
 		s.vdl, s.floor = max(s.vdl, m.Need), max(s.floor, m.Need)
 		n.wake(s)
 		out.Status = wire.Unknown
-	case m.At != 0 && (m.At != s.applied || int(m.Count) > len(s.list)):
+	case !isFirst && (m.At != s.applied || int(m.Count) > len(s.list)):
 		out.Status = wire.TooOld // or this is another boot, which has listed nothing
 	}
 	if out.Status != wire.OK {
 		n.port.Send(to, n.cfg.Port, &out)
 		return
 	}
-	if m.At == 0 {
+	if isFirst {
 		s.list = n.pages.Keys(s.group)
 	}
 	s.lent = n.m.Now() + leaseTimeouts*n.cfg.CopyTimeout

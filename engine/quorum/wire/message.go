@@ -63,7 +63,7 @@ const (
 	GetSize
 	// GotSize: Status, and Count, the number of blocks up to the last that exists.
 	GotSize
-	// Copy, segment to segment: the pages from the Count-th on, as of At (0: as you
+	// Copy, segment to segment: the pages from the Count-th on, as of At (with Count 0: as you
 	// have them now, if that is Need or later); my log does not reach back to yours.
 	Copy
 	// Copied: some of them in Body, as of At; Count is where to go on. They may have
