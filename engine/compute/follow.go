@@ -111,9 +111,10 @@ func (e *Engine) Applied(rec *wal.Record) error {
 	case rec.Rmgr == wal.RmgrBtree && rec.Op() == wal.InfoBtreeNewRoot:
 		e.reopen(rec.Blocks[0].ID.Rel)
 	case rec.Rmgr == wal.RmgrBtree && (rec.Op() == wal.InfoBtreeUnlink || rec.Op() == wal.InfoBtreeUnlinkMeta):
-		oldest := e.txns.Oldest()
-		e.unlinked = slices.DeleteFunc(e.unlinked, func(u unlinked) bool { return u.at <= oldest })
-		e.unlinked = append(e.unlinked, unlinked{rec.Blocks[0].ID, rec.End})
+		// A page can be unlinked, reused and unlinked again while an old snapshot is open. The last time counts.
+		id, oldest := rec.Blocks[0].ID, e.txns.Oldest()
+		e.unlinked = slices.DeleteFunc(e.unlinked, func(u unlinked) bool { return u.at <= oldest || u.id == id })
+		e.unlinked = append(e.unlinked, unlinked{id, rec.End})
 		e.txns.Show(rec.End) // snapshots from now on are told from those before
 	}
 	return nil
