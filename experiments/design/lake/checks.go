@@ -238,8 +238,11 @@ func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
 	if len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
 		return
 	}
-	faulty := func(name string) bool { return timing.FaultySince(c.env, name, began-4*c.cfg.Timeout) }
-	healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), faulty)
+	since := began - 4*c.cfg.Timeout
+	faulty := func(name string) bool { return timing.FaultySince(c.env, name, since) }
+	healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), func(name string) bool {
+		return faulty(name) || c.journals[name] == nil || !c.journals[name].votesSince(since)
+	})
 	if len(healthy) < 2 || faulty(scenario.WriterName) {
 		return
 	}

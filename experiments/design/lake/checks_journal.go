@@ -3,6 +3,7 @@ package lake
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/lake"
@@ -18,6 +19,7 @@ type journalModel struct {
 	copies  map[uint64]*syncedCopy // by ID
 	current map[lake.TimelineID]*syncedCopy
 	replied config.SafekeeperState // in its last reply
+	now     func() time.Duration
 }
 
 // syncedCopy has the highest values that the journal has held for a copy of a timeline.
@@ -27,12 +29,15 @@ type syncedCopy struct {
 	startLSN         wal.LSN
 	stateFile        *watch.File
 	walIn            map[*watch.File]position // the end of the WAL in each file
+
+	isMember bool          // it is in the set of safekeepers, and not only in the one that is to come
+	joinedAt time.Duration // 0 for the first set
 }
 
 func (c *checker) watchJournal(m host.Machine) host.Machine {
 	node := m.Name()
 	if c.journals[node] == nil {
-		j := &journalModel{copies: map[uint64]*syncedCopy{}, current: map[lake.TimelineID]*syncedCopy{}}
+		j := &journalModel{copies: map[uint64]*syncedCopy{}, current: map[lake.TimelineID]*syncedCopy{}, now: c.env.Recorder.Now}
 		j.disk = watch.Disk{Writing: j.writing, Replaced: func() { clear(j.current) }, Removing: func(f *watch.File) { c.checkTrim(node, f) }}
 		c.journals[node] = j
 	}
@@ -63,10 +68,23 @@ func (j *journalModel) apply(r lake.JournalRecord, f *watch.File) {
 		cp.term, cp.generation = max(cp.term, s.Term), max(cp.generation, s.Membership.Generation)
 		cp.startLSN, cp.stateFile = max(cp.startLSN, s.StartLSN), f
 		cp.advance(position{s.History.Last().Term, s.FlushLSN})
+
+		wasMember := cp.isMember
+		cp.isMember = slices.Contains(s.Membership.Members, s.Member)
+		if cp.isMember && !wasMember && s.Membership.Generation > 1 {
+			cp.joinedAt = j.now()
+		}
 	case r.End > 0 && cp != nil:
 		cp.walIn[f] = position{cp.log.term, r.End}
 		cp.advance(cp.walIn[f])
 	}
+}
+
+// votesSince reports whether the safekeeper has counted in every quorum of the main timeline since a time.
+// One that has lost its journal does not, until a change of the membership has ended.
+func (j *journalModel) votesSince(since time.Duration) bool {
+	cp := j.current[lake.Main]
+	return cp != nil && cp.isMember && cp.joinedAt <= max(0, since)
 }
 
 func (cp *syncedCopy) advance(to position) {

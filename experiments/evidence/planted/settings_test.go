@@ -80,6 +80,12 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			at 200ms for 100ms disk s1-m/pages misdirect-read
 			at 400ms for 800ms pause s1`, "service broken"},
 
+		// A safekeeper that has discarded its journal counts as healthy once it is a member again.
+		{"lake-commit-waits-for-all", `scenario lake/register
+			at 200ms for 2ms power-off sk1-m
+			at 200ms for 50ms disk sk1-m/data misdirect-read
+			at 1500ms for 100ms pause sk3`, `(?s)service broken.*\[sk1 sk2\]`},
+
 		// A paused proxy excuses a stall only if it has an open transaction, and a dead SQL node only if the proxies use it.
 		{"cache-commit-outwaits-lease", `scenario cache/mixed clients=4 keys=2 writes=10 timeout=320ms
 			config cache.lease=400ms
