@@ -69,6 +69,9 @@ func (n *node) inUse() (all []string) {
 	for _, b := range n.sortedBranches() {
 		all = append(all, fmt.Sprintf("the locks of transaction %#x", b.txn))
 	}
+	if len(all) == 0 && (n.operations != 0 || n.reserved != usage{}) {
+		all = append(all, "operation records or memory that no transaction owns")
+	}
 	return append(all, n.store.InUse()...)
 }
 
