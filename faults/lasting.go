@@ -220,7 +220,8 @@ func AddLastingFaults(p Plan, s Space, av Availability, under func(End) []string
 	return g.plan, true
 }
 
-// drawLasting impairs servers one by one, mostly until the design declares no more.
+// drawLasting impairs servers one by one. In half of the cases it goes on until the design declares no more.
+// The others leave servers to choose between, which a retry or a failover can get wrong.
 func (g *generator) drawLasting(av Availability, under func(End) []string) (lasting []Action) {
 	for _, t := range av {
 		// A merely slow disk adds little to other faults, and many steps make a plan hard to read.
@@ -228,7 +229,7 @@ func (g *generator) drawLasting(av Availability, under func(End) []string) (last
 		servers := g.shuffled(t.Servers)[:min(len(t.Servers), most)]
 		if t.Of == SlowDisk && len(lasting) > 0 {
 			servers = servers[:g.N(2)]
-		} else if g.Chance(1, 4) {
+		} else if g.Chance(1, 2) {
 			servers = servers[:g.N(uint64(len(servers)+1))]
 		}
 

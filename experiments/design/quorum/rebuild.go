@@ -129,10 +129,12 @@ func targetStorageMonitors(rebuild time.Duration, f *scenario.Faults) {
 		return
 	}
 
-	for _, name := range append([]string{metadataName}, storageMonitors...) {
+	f.Target(metadataName, storeDisk)
+	for _, name := range storageMonitors {
 		f.Target(name)
-		f.Markers = append(f.Markers, name)
 	}
+	f.Markers = append(append(f.Markers, metadataName), storageMonitors...)
+
 	steps := []string{"rebuild.reserved", "rebuild.filling", "rebuild.published", "rebuild.replacing"}
 	f.Profile = f.Profile.With(faults.Profile{
 		Roles:    []faults.Role{{Hosts: storageMonitors, Marks: steps, RebuildsAfter: rebuild}, {Hosts: []string{metadataName}}},
