@@ -77,13 +77,14 @@
 // page.
 //
 // On every design, service judges the times in which Topology.Availability covers all active faults, or none is active.
-// Each new fault other than a slow disk begins a new period. A period fails if writes, reads on the writer or connections to it have no
-// success for the time limit of progress plus Tolerance.Repair, although clients keep trying. A server that has
-// exited counts as dead unless restart.delay is set. A period that begins before any operation has
-// committed is not judged, nor is a run that fails another check, except for slowness after the faults.
-// The limit grows by the client's timeout for each writer or proxy that does not answer, if another one exists. Once in
-// a run, if the server commits while requests have failed for a quarter of the limit, the clients take the limit for
-// their timeout, and the clock restarts.
+// Each new fault other than a slow disk begins a new period. A period fails if writes, reads on the writer or connections
+// to it have no success for the time limit of progress plus Tolerance.Repair, although clients keep trying. A server that
+// has exited counts as dead unless restart.delay is set. A period that begins before any operation has committed is not
+// judged, nor is a run that fails another check, except for slowness after the faults.
+//
+// Two rules allow for the clients' timeout. The limit grows by that timeout for each writer or proxy that does not answer,
+// if another one exists. And if the server commits while requests have failed for a quarter of the limit, the clients take
+// the limit for their timeout and the clock restarts, once in a run.
 //
 // leaks polls what writers, replicas and the data nodes of ndb hold, from the end of the faults on. Once the clients have
 // finished, whatever was held at an earlier poll must be released within 30 s, which work extends as above. The lock of

@@ -204,7 +204,7 @@ func (s *serviceChecker) judgeStall(kind requestKind, from, to time.Duration) {
 
 	what := [...]string{"no write committed", "the writer answered no read", "no client reached the writer"}[kind]
 	although := fmt.Sprintf("the design declares that it serves through the faults that lasted from %v", p.from.Round(time.Millisecond))
-	if len(p.began) == 0 {
+	if len(p.began) == 0 && len(p.faults) == 0 {
 		although = "no fault was active"
 	}
 	s.stall = &checkers.Verdict{Check: "service", Result: checkers.Broken, Evidence: checkers.Evidence{Event: int64(s.x.World.Event())},
