@@ -39,11 +39,12 @@ func ExpectedOf(p faults.Plan) (e Expected, ok bool, err error) {
 		}
 		ok = true
 		words := strings.Fields(text)
+		last := len(words) - 1
 		switch {
 		case len(words) == 1 && words[0] == checkers.Holds.String():
 			e.Result = words[0]
-		case len(words) == 2 && (words[1] == checkers.Broken.String() || words[1] == checkers.Undecided.String()):
-			e.Check, e.Result = words[0], words[1]
+		case last > 0 && (words[last] == checkers.Broken.String() || words[last] == checkers.Undecided.String()):
+			e.Check, e.Result = strings.Join(words[:last], " "), words[last] // a check's name can have several words
 		default:
 			return e, false, fmt.Errorf("comment %q: want \"expect: CHECK broken\", \"expect: CHECK undecided\" or \"expect: holds\"", c)
 		}
