@@ -209,7 +209,8 @@ func (n *node) lend(to host.Addr, m *wire.Message) {
 	case s.applied < max(m.Need, s.making):
 		// Pages that are too old are not lent: lent ones stay as they are. The peer's own were made
 		// below some floor (rule G3). After a restart, and without a writer, nobody else would tell it.
-		s.vdl, s.floor = max(s.vdl, m.Need), max(s.floor, m.Need)
+		floor := min(m.Need, s.scl) // the backup would take a higher one for a stretch without entries
+		s.vdl, s.floor = max(s.vdl, floor), max(s.floor, floor)
 		n.wake(s)
 		out.Status = wire.Unknown
 	case !isFirst && (m.At != s.applied || int(m.Count) > len(s.list)):
