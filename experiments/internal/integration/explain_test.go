@@ -156,7 +156,6 @@ func TestExpectations(t *testing.T) {
 	require.Equal(t, run.Different, run.Expected{Result: "holds"}.Judge(m))
 	require.Equal(t, run.Reproduced, run.Expected{Result: "holds"}.Judge(clean))
 
-
 	twoWords, _, err := run.ExpectedOf(faults.Plan{Comment: []string{"expect: restored pages broken"}})
 	require.NoError(t, err)
 	require.Equal(t, run.Expected{Check: "restored pages", Result: "broken"}, twoWords)
