@@ -62,7 +62,8 @@
 //
 // The target asks the writer to step down. The writer refuses new transactions, gives open
 // ones cluster.lease to finish, and releases its lease (marks cluster.draining and
-// cluster.released). The monitors promote the target at once. If it dies, an ordinary
+// cluster.released). It keeps the lease if an asynchronous commit is still not durable
+// by then. Otherwise the monitors promote the target at once. If it dies, an ordinary
 // failover follows. Nothing happens if the target is down, is the writer, or cannot reach
 // the writer within cluster.opening. The step needs the simulator. A client that dials the
 // old writer by its cached name may be disconnected without an answer.

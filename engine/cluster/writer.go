@@ -48,7 +48,8 @@ func (w *writer) handOver(successor int) {
 	w.draining = true
 	i.m.Go("drain", func() {
 		i.m.Mark("cluster.draining")
-		for deadline := i.m.Now() + i.cfg.Lease; i.m.Now() < deadline; {
+		deadline := i.m.Now() + i.cfg.Lease
+		for i.m.Now() < deadline {
 			if w.active > 0 {
 				w.idle.WaitFor(int64(deadline - i.m.Now()))
 			} else if w.RequestFlush() { // the successor must have every asynchronous commit
@@ -60,6 +61,14 @@ func (w *writer) handOver(successor int) {
 		if i.writer != w || i.term != w.term {
 			return
 		}
+
+		// Open transactions can be aborted, but an acknowledged commit cannot. The successor may ask again.
+		if i.m.Now() >= deadline && w.RequestFlush() {
+			w.draining = false
+			i.m.Logf("cluster: switchover called off: asynchronous commits are not durable yet")
+			return
+		}
+
 		w.released = true
 		i.leader, i.successor, i.until = nobody, successor, 0
 		i.changed.Broadcast()

@@ -53,16 +53,14 @@ func (s *session) runControls(r *crash.Recording, searchTime time.Duration) {
 	}
 
 	for _, c := range controls {
-		if c.IsGap && c.Name == "lost_work" {
-			s.warnBlind("coverage is incomplete: " + c.Text + "; if the code promises no durability, set AtomicOnly")
-		} else if c.IsGap {
+		if c.IsGap {
 			s.warnBlind("coverage is incomplete: " + c.Text)
 		} else {
 			s.t.Logf("control: %s", c.Text)
 		}
 	}
-	if crash.IsUndecided(controls) {
-		s.t.Error("crashtest: undecided: the check accepts an empty directory; let it fail if a file or acknowledged work is missing")
+	if gaps := crash.Gaps(controls, "AtomicOnly"); len(gaps) > 0 {
+		s.t.Error("crashtest: " + gaps.String())
 	}
 }
 

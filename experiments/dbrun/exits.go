@@ -32,7 +32,7 @@ func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	if among(t.ExpectedExits...) {
 		return true
 	}
-	if t.ExpectedExits == nil && t.FaultExits == nil || among(t.FaultExits...) {
+	if among(t.FaultExits...) {
 		return x.check.FaultStruck()
 	}
 	if among(standby.ErrOther) { // the writer has misread its own WAL, and so has turned the standby away

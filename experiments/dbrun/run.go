@@ -133,7 +133,8 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	x.Env = &scenario.Env{
 		Runner: x, Mode: ModeOf(&set, x.Window, mode), Plan: p, Values: v, Settings: &x.Settings, Hardware: scenario.ReadHardware(v),
 		Recorder: x.Recorder, Oracle: x.Observer.Oracle, Offers: s.Design.Offers, Opened: x.ownWriterOpened, Unprotected: x.Observer.NoteUnprotected,
-		WatchLeaks: x.watchLeaks, Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed,
+		HandingOver: x.Observer.HandingOver,
+		WatchLeaks:  x.watchLeaks, Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed,
 	}
 	if x.Env.Mode != scenario.Checked { // the setting has no effect, and the caller warns of that
 		x.Demanded = 0

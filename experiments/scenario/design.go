@@ -164,9 +164,8 @@ type Topology struct {
 	// WAL optionally enables the check that acknowledged commits are synced.
 	WAL *WALCopies
 	// ExpectedExits are errors with which a correct server may exit at any time,
-	// and FaultExits those it may give once any fault has struck. If either is set,
-	// any other exit must report an I/O error or damage (errkind.ErrDamaged) that the
-	// server's own disks had; otherwise any earlier fault explains an exit. Errors are
+	// and FaultExits those it may give once any fault has struck. Any other exit
+	// must report an I/O error or damage (errkind.ErrDamaged) that the server's own disks had. Errors are
 	// recognized by their kind and never by their text, so wrap them with %w.
 	ExpectedExits, FaultExits []error
 	// Dependencies optionally lists the nodes without whose data the database stalls.

@@ -66,6 +66,9 @@ type Env struct {
 	// the WAL has no image. The disk writes that hold the page then reach the mark io.unprotected.
 	// They are recognized by the page's header, which finds them behind a network volume too.
 	Unprotected func(server string, p *page.Page)
+	// HandingOver is set by the runner. A design calls it when a writer gives up its role in a
+	// planned switchover. The loss of that writer's asynchronous commits is then no longer excused.
+	HandingOver func(process string)
 	// Opened is set by the runner. A writer with OwnEngine calls it after Serve.
 	Opened func(host.Machine, db.Backend)
 	// WatchLeaks is set by the runner. A server with OwnEngine may call it at each start, with a function that describes

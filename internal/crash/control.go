@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"tornpage/internal/format"
+	"tornpage/internal/pass"
 )
 
 // Control is the result of giving a check images that it must reject. A search without a failure
@@ -19,12 +20,32 @@ type Control struct {
 	Files  []Name `json:"files,omitempty"` // of damaged_files: those whose damage the check accepts
 }
 
-// EmptyDirectory is the name of the control that a check must not accept: a pass would prove nothing.
-const EmptyDirectory = "empty_directory"
+// The names of the controls that a check must not accept, because its pass would prove nothing.
+const (
+	EmptyDirectory = "empty_directory"
+	LostWork       = "lost_work"
+)
 
-// IsUndecided reports whether the check has accepted the control EmptyDirectory.
-func IsUndecided(controls []Control) bool {
-	return slices.ContainsFunc(controls, func(c Control) bool { return c.Name == EmptyDirectory && c.IsGap })
+// Gaps returns the controls that keep a search without failures from being a pass.
+// atomicOnly is how the caller's user sets Promises.AtomicOnly.
+func Gaps(controls []Control, atomicOnly string) (gaps pass.Gaps) {
+	// A check that accepts an empty directory is blind to everything, so that comes first.
+	for _, c := range slices.Backward(controls) {
+		switch {
+		case c.IsGap && c.Name == EmptyDirectory:
+			gaps = append(gaps, pass.Gap{
+				Reason: "the check accepts an empty directory",
+				Next:   "let it fail if a file or acknowledged work is missing",
+			})
+		case c.IsGap && c.Name == LostWork:
+			gaps = append(gaps, pass.Gap{
+				Reason: c.Text,
+				Next: "acknowledge each commit, and let the check fail if acknowledged work is missing; " +
+					"if the program promises no durability, use " + atomicOnly,
+			})
+		}
+	}
+	return gaps
 }
 
 // Promises holds what the user has said about a program, because no recording shows it.
@@ -167,7 +188,7 @@ func (c *controller) report(name string, isGap bool, text string, args ...any) {
 
 // tryLostWork combines all acknowledgements with the files of earlier ones.
 func (c *controller) tryLostWork() {
-	const name = "lost_work"
+	const name = LostWork
 
 	batches := c.commits()
 	if len(batches) == 0 {

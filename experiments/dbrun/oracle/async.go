@@ -16,6 +16,7 @@ type asyncLog struct {
 	writer    Writer
 	unflushed []asyncCommit
 	durable   wal.LSN // every recovery must find the log up to here
+	promised  wal.LSN // the writer has handed over on request, and so owes its successor the commits up to here
 	used      bool    // the writer has published a commit early
 	replaced  bool    // another writer has recovered since
 	survived  wal.LSN // the end of the shortest log that a recovery has found
@@ -54,6 +55,19 @@ func (o *Observer) Opened(w Writer) {
 
 	const kept = 8 // a writer that was replaced this many times ago has no clients
 	o.asyncLogs = append(o.asyncLogs[max(0, len(o.asyncLogs)-kept):], opened)
+}
+
+// HandingOver is called when a process gives up the writer's role in a planned switchover.
+// Nothing has failed, so nothing excuses the loss of the commits that it has shown.
+func (o *Observer) HandingOver(process string) {
+	if process != o.lastWriter || len(o.asyncLogs) == 0 {
+		return
+	}
+
+	log := o.asyncLogs[len(o.asyncLogs)-1]
+	if n := len(log.unflushed); n > 0 && !log.replaced {
+		log.promised = log.unflushed[n-1].lsn
+	}
 }
 
 // noteWriter marks the losses since the last writer opened as those of a failover, if the new one is another process.
@@ -150,8 +164,9 @@ func (o *Observer) recordLoss(log *asyncLog) {
 	kept := log.upTo(log.survived)
 
 	// A commit that was reported durable is never excused, wherever the log ends.
-	from := max(log.survived, log.durable, o.rec.StandbySynced) + 1
-	lost := log.unflushed[max(kept, log.upTo(o.rec.StandbySynced)):]
+	owed := max(log.promised, o.rec.StandbySynced)
+	from := max(log.survived, log.durable, owed) + 1
+	lost := log.unflushed[max(kept, log.upTo(owed)):]
 	r := checkers.Rollback{From: from, Until: from, Commits: len(lost), Event: o.rec.Stamp()}
 	r.Failover = log.final // the writer still commits although another one has opened
 	if last := len(lost) - 1; last >= 0 {

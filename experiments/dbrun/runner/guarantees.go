@@ -68,9 +68,30 @@ func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
 // demandsOf is the database's run.Scenario.Demands.
 func demandsOf(p faults.Plan) (all []run.Demand) {
 	for _, g := range scenario.ReadDemand(scenario.NewValues(p, nil)).List() {
-		all = append(all, run.Demand{Name: g.String(), Judge: func(t *run.Traced) checkers.Verdict { return dbrun.Judge(t, g) }})
+		all = append(all, run.Demand{
+			Name:  g.String(),
+			Needs: subjectOf(g) + ", and clients at work during every step",
+			Judge: func(t *run.Traced) checkers.Verdict { return dbrun.Judge(t, g) },
+		})
 	}
 	return all
+}
+
+// subjectOf names what a guarantee is about.
+func subjectOf(g scenario.Guarantees) string {
+	switch g {
+	case scenario.DurableAfterCrash:
+		return "an acknowledged commit"
+	case scenario.DurableAfterFailover:
+		return "a failover after an acknowledged commit"
+	case scenario.DurableAfterDiskLoss:
+		return `a step such as "at 100ms disk MACHINE/DISK lose"`
+	case scenario.Linearizable:
+		return "reads and writes of keys, as in the workload register"
+	case scenario.MonotonicReplicas:
+		return "a replica that restarts, or a client that changes its replica"
+	}
+	return "enough reads of keys on a replica, as in the workload register"
 }
 
 // singleVariants is the database's run.Wording.Variants.

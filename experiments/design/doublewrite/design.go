@@ -44,7 +44,6 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		local.Boot(env, protectedMachine{m, data})
 	})
 	t.WAL.IfRecognized, t.Guarantees = false, scenario.StandardGuarantees
-	t.ExpectedExits = []error{} // only faults may stop the server
 	return t, nil
 }
 

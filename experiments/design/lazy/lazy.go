@@ -58,7 +58,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	in.limit(&writer.Disks[0].Config.Profile)
 	store := env.StorageNode(storeName, "b", in.bootStore, storeDisk)
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
-	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts, ExpectedExits: []error{}}
+	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts}
 	t.Guarantees = protection.Guarantees(env)
 	if in.objects.Latency.Max > 0 {
 		t.Slowdown = scenario.S3Slowdown

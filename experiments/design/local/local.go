@@ -39,7 +39,6 @@ func Design() scenario.Design {
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			t := Topology(env, func(m host.Machine) { Boot(env, m) })
 			t.WAL.IfRecognized = false
-			t.ExpectedExits = []error{}
 
 			chosen := protection.Read(env.Values)
 			chosen.SetImages(env)

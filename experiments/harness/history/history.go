@@ -10,6 +10,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/checkers/isolation"
+	"tornpage/experiments/harness/run"
+	"tornpage/internal/pass"
 	"tornpage/internal/textin"
 	"tornpage/internal/textin/linelimit"
 )
@@ -36,6 +38,7 @@ type Report struct {
 	Operations   int
 	Property     string // what was checked
 	Verdict      checkers.Verdict
+	Gaps         pass.Gaps // why a history without an anomaly is undecided
 	Warnings     []string
 
 	Counterexample []Operation // in the order of their calls
@@ -189,8 +192,29 @@ func (f *file) checkRegisters() {
 	f.Property, f.Verdict = "linearizable", checkers.Worst(new(checkers.Checker).Check(h))
 	if f.Verdict.Green() {
 		f.Verdict.Check = "linear"
-		if !slices.ContainsFunc(h.Ops, func(o checkers.Op) bool { return o.Outcome == checkers.Committed }) {
-			f.Verdict.Result, f.Verdict.What = checkers.Undecided, "no operation succeeded"
+		f.requireUse(run.RegisterUse(h))
+	}
+}
+
+// requireUse makes a verdict that holds undecided, if any database could have produced the history.
+func (f *file) requireUse(u run.Use) {
+	f.Gaps = u.Gaps("record a test in which both reads and writes succeed")
+	if len(f.Gaps) > 0 {
+		f.Verdict.Result, f.Verdict.What = checkers.Undecided, f.Gaps.Summary()
+	}
+}
+
+// transactionUse returns what the committed transactions have read and written.
+func transactionUse(h *isolation.History) (u run.Use) {
+	for _, t := range h.Txns {
+		if t.Outcome != checkers.Committed {
+			continue
+		}
+		for _, o := range t.Ops {
+			isRead := o.Kind == isolation.Read || o.Kind == isolation.ReadList
+			u.Read = u.Read || isRead
+			u.Written = u.Written || !isRead || o.Value != 0 || len(o.List) > 0
 		}
 	}
+	return u
 }

@@ -51,6 +51,13 @@ func (r *Record) HasUntestedStep() bool {
 	return late != nil || slices.ContainsFunc(early, func(s Step) bool { return s.To < r.firstOperation() })
 }
 
+// IsFailedSwitchover reports whether a step asked for a switchover after which its instance did not become the writer.
+func (r *Record) IsFailedSwitchover(s Step) bool {
+	action, isSwitchover := s.Action.(faults.Switchover)
+	followsStep := func(h Handover) bool { return h.To == action.Host && h.Event >= s.Event && !r.AfterFinalCrash(h.Event) }
+	return isSwitchover && !slices.ContainsFunc(r.Failovers(), followsStep)
+}
+
 // untestedSteps are the steps that did not meet the workload as their plan intends.
 type untestedSteps struct {
 	early, late          []Step
@@ -70,16 +77,10 @@ func (d *detector) findUntestedSteps() *untestedSteps {
 		if slices.ContainsFunc(missedClients, func(other Step) bool { return other.Number == s.Number }) {
 			continue
 		}
-		switch action := s.Action.(type) {
-		case faults.Switchover:
-			followsStep := func(h Handover) bool { return h.To == action.Host && h.Event >= s.Event && !d.AfterFinalCrash(h.Event) }
-			if !slices.ContainsFunc(d.Failovers(), followsStep) {
-				u.switchovers = append(u.switchovers, s)
-			}
-		case faults.Cancel:
-			if s.Hits == 0 {
-				u.cancels = append(u.cancels, s)
-			}
+		if _, isCancel := s.Action.(faults.Cancel); isCancel && s.Hits == 0 {
+			u.cancels = append(u.cancels, s)
+		} else if d.IsFailedSwitchover(s) {
+			u.switchovers = append(u.switchovers, s)
 		}
 	}
 

@@ -38,6 +38,7 @@ const ConditionCheck = "condition"
 // Demand is a guarantee that a plan asks for. Judge returns a vacuous verdict for a run that has not tested it.
 type Demand struct {
 	Name  string
+	Needs string // what a run must have to test it
 	Judge func(*Traced) checkers.Verdict
 }
 

@@ -52,6 +52,7 @@ type Traced struct {
 	Beyond string
 
 	scenario  Scenario
+	isChecked bool // other runs have no history
 	record    *narrative.Record
 	narration narration
 }
@@ -77,8 +78,8 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	if x, err = s.Start(p, opt); err != nil {
 		return nil, err
 	}
-	_, checked := x.Procedure.(*Checked) // other runs have no history
-	x.traced, x.narrates = true, checked && (!opt.SkipStatements || s.Condition != nil) || opt.TimeEveryEvent || opt.Pages != nil
+	_, m.isChecked = x.Procedure.(*Checked)
+	x.traced, x.narrates = true, m.isChecked && (!opt.SkipStatements || s.Condition != nil) || opt.TimeEveryEvent || opt.Pages != nil
 	if m.Result, err = x.Execute(); err != nil {
 		return nil, err
 	}

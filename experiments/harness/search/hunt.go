@@ -13,6 +13,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/pass"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -30,8 +31,12 @@ type Hunt struct {
 	Change func(faults.Plan) (faults.Plan, error)
 	// Fixed lists the settings that Change gives every plan. Marks that they turn off are not required.
 	Fixed []faults.KV
-	// MarksOptional requires no mark at all. It suits seeds that share one plan, which reaches only some of them.
-	MarksOptional bool
+	// Written says that all seeds share steps that a user wrote. Each must take effect in some seed,
+	// and no mark is required, because such a plan reaches only some of them.
+	Written bool
+	// Deadline, if set, is the real time after which no further seed starts. The first one always does.
+	// Seeds that have started run to their end, since the slowest one may be the one that fails.
+	Deadline time.Time
 	// Each, if set, is called with every row in the order of seeds, from one
 	// goroutine. An error ends the hunt.
 	Each      func(*Row) error
@@ -73,6 +78,8 @@ type Totals struct {
 	CountedSeeds uint64                `json:",omitempty"`
 	// Demands has the results of each demanded guarantee, by name. It lacks the seeds of a resume file without them.
 	Demands map[string]DemandTotal `json:",omitempty"`
+	// Gaps is the evidence that every seed lacked.
+	Gaps pass.Gaps `json:",omitempty"`
 }
 
 // Group is the seeds that failed the same check for the same cause.
@@ -84,32 +91,6 @@ type Group struct {
 // SharesCause reports whether two groups are known to show one defect, although their checks differ.
 func (g Group) SharesCause(other Group) bool {
 	return g.Cause == run.TornPageCause && other.Cause == run.TornPageCause
-}
-
-// enoughSeeds is how many seeds reach all marks of their scenario; fewer may
-// miss some by chance.
-const enoughSeeds = 50
-
-// Untested reports that marks were missed by a set that is large enough to
-// reach them all, or that a set of any size tore none of its unprotected page writes: its green means nothing.
-func (t *Totals) Untested() bool {
-	return t.Seeds >= enoughSeeds && len(t.Missed) > 0 || slices.Contains(t.Missed, sim.MarkIOUnprotected)
-}
-
-// Worst is Broken if any seed was, else Undecided if any was or the set is
-// Untested.
-func (t *Totals) Worst() checkers.Result {
-	worst := checkers.Holds
-	if t.Untested() {
-		worst = checkers.Undecided
-	}
-	for _, g := range t.Failures {
-		if g.Result == checkers.Broken {
-			return checkers.Broken
-		}
-		worst = g.Result
-	}
-	return worst
 }
 
 // NeverStruck lists the kinds of fault that were planned and never struck.
@@ -131,11 +112,12 @@ func (h Hunt) Run(ctx context.Context) (*Totals, error) {
 	defer cancel()
 	out := make(chan done, 64)
 	t := tallyOf(h.Before)
+	first := t.Seeds
 	var next atomic.Uint64
-	next.Store(t.Seeds)
+	next.Store(first)
 	var workers sync.WaitGroup
 	for range max(1, h.Jobs) {
-		workers.Go(func() { h.work(ctx, &next, out) })
+		workers.Go(func() { h.work(ctx, first, &next, out) })
 	}
 	go func() { workers.Wait(); close(out) }()
 
@@ -152,7 +134,7 @@ func (h Hunt) Run(ctx context.Context) (*Totals, error) {
 		}
 	}
 	t.finish(h.requiredMarks(&t.Totals))
-	if failed == nil && t.Seeds < h.Seeds {
+	if failed == nil && t.Seeds < h.Seeds { // nil after the deadline
 		failed = context.Cause(ctx)
 	}
 	return &t.Totals, failed
@@ -177,11 +159,16 @@ func (h Hunt) take(t *tally, d done) error {
 }
 
 // work runs seeds until none is left.
-func (h Hunt) work(ctx context.Context, next *atomic.Uint64, out chan<- done) {
+func (h Hunt) work(ctx context.Context, first uint64, next *atomic.Uint64, out chan<- done) {
 	var c checkers.Checker
 	var reuse sim.Reuse
 	defer reuse.Close()
 	for ctx.Err() == nil {
+		// This comes before taking a seed, so that the seeds that have run are consecutive.
+		if isLate := !h.Deadline.IsZero() && time.Now().After(h.Deadline); isLate && next.Load() > first {
+			return
+		}
+
 		i := next.Add(1) - 1
 		if i >= h.Seeds {
 			return
@@ -235,9 +222,9 @@ func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
 func (h Hunt) requiredMarks(t *Totals) []string {
 	hasUnprotected := h.Scenario.TearingPlans != nil && countUnprotected(t.Checks) > 0
 	switch {
-	case h.MarksOptional && hasUnprotected && t.Torn == 0: // the user's own faults must have torn a page
+	case h.Written && hasUnprotected && t.Torn == 0: // the user's own faults must have torn a page
 		return []string{sim.MarkIOUnprotected}
-	case h.MarksOptional:
+	case h.Written:
 		return nil
 	}
 
@@ -296,6 +283,10 @@ func (h Hunt) runPlan(p faults.Plan, opt run.Options) (*run.Traced, *Row, error)
 	if h.Scenario.Demands != nil {
 		r.Demands = judgeDemands(m, h.Scenario.Demands(p))
 	}
+	r.gaps = m.Gaps()
+	if h.Written {
+		r.gaps = append(r.gaps, m.IdleSteps()...)
+	}
 	if h.KeepStatements {
 		r.Statements = m.Statements()
 	}
@@ -329,6 +320,7 @@ func tallyOf(before *Totals) tally {
 }
 
 func (t *tally) add(r *Row) {
+	t.addGaps(r.gaps)
 	t.Seeds++
 	t.Events += r.Events
 	t.Virtual += r.Virtual

@@ -37,11 +37,11 @@ func TestSetsThatTestNothing(t *testing.T) {
 	}
 	few := set(enoughSeeds-1, "a", "b")
 	require.Equal(t, []string{"b"}, few.Missed)
-	require.False(t, few.Untested())
+	require.Empty(t, few.AllGaps())
 	require.Equal(t, checkers.Holds, few.Worst())
 
 	many := set(enoughSeeds, "a", "b")
-	require.True(t, many.Untested())
+	require.NotEmpty(t, many.AllGaps())
 	require.Equal(t, checkers.Undecided, many.Worst())
 	require.Equal(t, checkers.Holds, set(enoughSeeds, "a").Worst())
 

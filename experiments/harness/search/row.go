@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/pass"
 )
 
 // Row is one seed of a hunt in numbers, without its history.
@@ -45,6 +46,7 @@ type Row struct {
 	marks   map[string]uint64
 	checks  map[string]CheckTotal
 	windows *WindowCoverage
+	gaps    pass.Gaps
 }
 
 // Ran returns the plan whose result the row of a hunt has. That is not always the one that the strategy drew.

@@ -34,7 +34,7 @@ func (h Hunt) tearUnprotected(first *Row, opt run.Options) (*Row, error) {
 
 // tearingPlans returns the scenario's TearingPlans. A plan that the user wrote, and all seeds share, has none.
 func (h Hunt) tearingPlans(p faults.Plan) []faults.Plan {
-	if h.Scenario.TearingPlans == nil || h.MarksOptional {
+	if h.Scenario.TearingPlans == nil || h.Written {
 		return nil
 	}
 	return h.Scenario.TearingPlans(p)

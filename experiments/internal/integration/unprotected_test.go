@@ -81,7 +81,7 @@ func TestHuntIsNotCleanBeforeItHasTorn(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEqual(t, checkers.Holds, totals.Worst(), "without faults, nothing was tested")
 
-	hunt.MarksOptional, hunt.Seeds = true, 1 // as for a written plan
+	hunt.Written, hunt.Seeds = true, 1 // as for a written plan
 	totals, err = hunt.Run(t.Context())
 	require.NoError(t, err)
 	require.Zero(t, totals.Torn)

@@ -22,8 +22,10 @@ func (r *Report) Headline() string {
 		return "The workload was recorded; no check was run."
 	case r.Images == 0:
 		return "No crash image was checked."
-	case crash.IsUndecided(r.Controls):
-		return fmt.Sprintf("Undecided: the check accepted %s, but also an empty directory.", format.Plural(r.Images, "crash image"))
+	case len(r.Gaps) > 0:
+		return fmt.Sprintf("Inconclusive: no failure in %s, but %s.", format.Plural(r.Images, "crash image"), r.Gaps[0].Reason)
+	case r.Interrupted && r.Failed == 0:
+		return fmt.Sprintf("Inconclusive: interrupted after %s without a failure.", format.Plural(r.Images, "crash image"))
 	case r.Run == "" && r.Failed > 0:
 		return "The saved crash image fails the check."
 	case r.Run == "":

@@ -199,13 +199,14 @@ func Replay(ctx context.Context, label crash.Label, img crash.Image, check strin
 		return nil, err
 	} else if report.Images = 1; failure == nil {
 		report.Findings = []*Finding{}
-		report.Controls = img.Recording.ReplayControls(func(control crash.Image) error {
+		controls := img.Recording.ReplayControls(func(control crash.Image) error {
 			failure, err := w.check(ctx, 0, control)
 			if failure != nil {
 				return failure
 			}
 			return err
 		})
+		report.setControls(controls)
 	} else {
 		report.Failed, f.Message, f.Output = 1, failure.Error(), failure.Output
 	}

@@ -15,6 +15,7 @@ import (
 	"tornpage/internal/crash"
 	"tornpage/internal/crash/trace"
 	"tornpage/internal/format"
+	"tornpage/internal/pass"
 )
 
 // Options describes a crash test.
@@ -63,7 +64,8 @@ type Report struct {
 	Seconds     float64          `json:"seconds"`
 	Findings    []*Finding       `json:"findings"`
 	Ungrouped   int              `json:"failed_with_unknown_cause,omitzero"`
-	Controls    []crash.Control  `json:"controls,omitempty"` // only after a search without failures
+	Controls    []crash.Control  `json:"controls,omitempty"`     // only after a search without failures
+	Gaps        pass.Gaps        `json:"inconclusive,omitempty"` // why the controls allow no pass
 	Warnings    []string         `json:"warnings,omitempty"`
 	Remarks     []string         `json:"notes,omitempty"` // sentences about the recording
 	Protocol    []crash.Event    `json:"protocol,omitempty"`

@@ -55,6 +55,11 @@ func (s *session) notePaths(r *crash.Recording) {
 	}
 }
 
+// setControls stores the results of the controls, and the gaps among them.
+func (r *Report) setControls(controls []crash.Control) {
+	r.Controls, r.Gaps = controls, crash.Gaps(controls, "--atomic-only")
+}
+
 // runControls gives a check that has passed the search images that it must reject.
 func (s *session) runControls(r *crash.Recording) {
 	_, done := s.Stage("checking the controls", -1)
@@ -66,12 +71,11 @@ func (s *session) runControls(r *crash.Recording) {
 	}
 
 	hints := map[string]string{
-		"lost_work": "; print a line to standard output after each commit, and let the check compare the files with $TORNPAGE_ACKS; " +
-			"if the program promises no durability, pass --atomic-only",
+		crash.LostWork:       "; print a line to standard output after each commit, and let the check compare the files with $TORNPAGE_ACKS",
 		"damaged_files":      "; let the check read every file, and fail if one is missing, if a removed one is back or if a command fails",
 		crash.EmptyDirectory: " in $TORNPAGE_DIR, and not --dir",
 	}
-	s.report.Controls = controls
+	s.report.setControls(controls)
 	for _, c := range controls {
 		if c.IsGap {
 			s.warnBlind(c.Text + hints[c.Name])

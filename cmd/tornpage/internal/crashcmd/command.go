@@ -44,8 +44,8 @@ workload. Only you can read it, and it holds none of your commands.
 
 After a pass, the check gets controls: images that it must reject. If it accepts
 them, a warning says what it cannot see, and the coverage is incomplete.
-The exit code is 2 if it accepts an empty directory, and with --require-complete
-whenever the coverage is incomplete.
+The exit code is 2 if it accepts an empty directory or the loss of acknowledged
+work, and with --require-complete whenever the coverage is incomplete.
 
 Limits: 1 GiB of data in the directory, 1 GiB written, 1 million operations,
 4 GiB per file. io_uring and Linux AIO fail with ENOSYS.`

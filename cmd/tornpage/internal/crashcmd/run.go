@@ -9,15 +9,13 @@ import (
 	"path/filepath"
 	"runtime/debug"
 
+	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/internal/crash"
 	"tornpage/internal/crash/shelltest"
 	"tornpage/internal/outfile"
 	"tornpage/internal/sysmem"
 )
-
-var errBlindCheck = app.Unknown(errors.New("the check accepts an empty directory, so its pass proves nothing"),
-	"let it fail if a file or acknowledged work is missing from $TORNPAGE_DIR")
 
 func search(ctx context.Context, a *app.App, f *flags) error {
 	f.Stage = func(name string, steps int) (step, done func()) {
@@ -42,8 +40,8 @@ func search(ctx context.Context, a *app.App, f *flags) error {
 		return app.ErrInterrupted
 	case r.Images == 0 && f.Check != "":
 		return app.Unknown(errors.New("the time ran out before the first crash image"), "allow more with --for")
-	case crash.IsUndecided(r.Controls):
-		return errBlindCheck
+	case len(r.Gaps) > 0:
+		return app.Conclude(checkers.Holds, r.Gaps)
 	case r.Incomplete && f.requireComplete:
 		return app.Unknown(errors.New("the coverage is incomplete, and --require-complete is set"), "the warnings say what the test cannot see")
 	}
@@ -159,10 +157,8 @@ func replay(ctx context.Context, a *app.App, f *flags) error {
 		return err
 	case r.Failed > 0:
 		return app.Ended(app.ExitViolation)
-	case crash.IsUndecided(r.Controls):
-		return errBlindCheck
 	}
-	return nil
+	return app.Conclude(checkers.Holds, r.Gaps)
 }
 
 func (f *flags) exportImage(a *app.App, img crash.Image) error {

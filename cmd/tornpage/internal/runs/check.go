@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/harness/history"
 	"tornpage/internal/format"
 	"tornpage/internal/outfile"
+	"tornpage/internal/pass"
 )
 
 // maxHistoryBytes bounds the input of check, which is parsed in memory.
@@ -54,7 +55,7 @@ PostgreSQL's levels; Elle's are pl-2 and pl-2.99. Those two, snapshot-isolation
 and serializable include session order, unless you add --order none.
 
 Exits with 0 if the history is valid, 1 if it is not, 2 if that could not be
-decided, and 64 if the file is malformed.`,
+decided or no read or no write succeeded, and 64 if the file is malformed.`,
 		Example: "  tornpage check history.edn --level snapshot-isolation --html anomaly.html",
 		Args:    app.Exactly(1, "a history file"),
 		RunE:    func(_ *cobra.Command, args []string) error { return checkHistory(a, args[0], f) },
@@ -113,7 +114,7 @@ func checkHistory(a *app.App, name string, f checkFlags) error {
 		}
 		a.Next("open %s", app.QuoteFile(f.html))
 	}
-	return app.Ended(app.CodeOf(r.Verdict.Result))
+	return app.Conclude(r.Verdict.Result, r.Gaps)
 }
 
 // spinner shows the elapsed seconds of work whose length is unknown.
@@ -130,13 +131,14 @@ type historyJSON struct {
 	Counterexample []history.Operation    `json:"counterexample,omitempty"`
 	Dependencies   []isolation.Dependency `json:"dependencies,omitempty"`
 	Warnings       []string               `json:"warnings,omitempty"`
+	Gaps           pass.Gaps              `json:"inconclusive,omitempty"`
 }
 
 func printHistoryReport(a *app.App, name string, r *history.Report) error {
 	v, unit := r.Verdict, "operation"
 	if a.JSON {
 		return a.PrintJSON(historyJSON{
-			jsonOfVerdict(v), r.Format, r.Operations, r.Property, r.Counterexample, r.Dependencies, r.Warnings,
+			jsonOfVerdict(v), r.Format, r.Operations, r.Property, r.Counterexample, r.Dependencies, r.Warnings, r.Gaps,
 		})
 	}
 	for _, warning := range r.Warnings {

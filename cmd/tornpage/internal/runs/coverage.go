@@ -186,9 +186,6 @@ func runCoveredHunt(ctx context.Context, p *coverage.Program, scenario string, a
 	var result HuntJSON
 	if decodeErr := json.Unmarshal(stdout, &result); decodeErr != nil {
 		message, _, _ := strings.Cut(strings.TrimPrefix(stderr.String(), "tornpage: "), "\n")
-		if message == errNoSeed.Error() {
-			return coveredHunt{Scenario: scenario, Failures: []groupJSON{}}
-		}
 		return coveredHunt{Scenario: scenario, Failures: []groupJSON{}, Error: cmp.Or(message, cmp.Or(err, decodeErr).Error()), code: app.ExitUnknown}
 	}
 	h := coveredHunt{Scenario: scenario, Seeds: result.Seeds, Failures: result.Failures}

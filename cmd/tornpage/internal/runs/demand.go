@@ -55,10 +55,6 @@ func printDemandTotals(a *app.App, t *search.Totals) {
 		add("held", total.Held)
 		add("not tested", total.NotTested)
 		fmt.Fprintf(a.Out, "demanded %v: %s of %s\n", g, strings.Join(parts, ", "), format.Plural(total.Seeds(), "seed"))
-
-		if total.NotTested == total.Seeds() {
-			a.Warn("no seed tested demand=%v; it needs %s", g, demand{guarantee: g}.needs())
-		}
 	}
 }
 
@@ -74,24 +70,4 @@ func (d demand) String() string {
 		return fmt.Sprintf("%v: held, %v judged", d.guarantee, v.Evidence.Judged)
 	}
 	return fmt.Sprintf("%v: %v, see the check %s", d.guarantee, d.verdict.Result, d.verdict.Check)
-}
-
-// needs says what a run must have to test the guarantee.
-func (d demand) needs() string { return d.subject() + ", and clients at work during every step" }
-
-// subject names what the guarantee is about.
-func (d demand) subject() string {
-	switch d.guarantee {
-	case scenario.DurableAfterCrash:
-		return "an acknowledged commit"
-	case scenario.DurableAfterFailover:
-		return "a failover after an acknowledged commit"
-	case scenario.DurableAfterDiskLoss:
-		return `a step such as "at 100ms disk MACHINE/DISK lose"`
-	case scenario.Linearizable:
-		return "reads and writes of keys, as in the workload register"
-	case scenario.MonotonicReplicas:
-		return "a replica that restarts, or a client that changes its replica"
-	}
-	return "enough reads of keys on a replica, as in the workload register"
 }

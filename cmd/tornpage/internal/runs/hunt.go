@@ -20,6 +20,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/format"
+	"tornpage/internal/pass"
 	"tornpage/internal/program"
 )
 
@@ -63,7 +64,8 @@ With --resume an interrupted hunt continues where it stopped. The default strate
 may run 16 earlier seeds to plan the first one; --for does not count that time.
 
 Given a plan or a bundle, varies only the seed, starting at the plan's own.
-Shrinking then keeps the plan's settings too, and no mark is required.
+Each step must then take effect in some seed, and no mark is required.
+Shrinking keeps the plan's settings too.
 
 --coverage reports which code of the engine never ran. It takes any number of
 scenarios or patterns such as 'lake/*', by default every design and workload,
@@ -103,7 +105,7 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 	}
 	f.addSeedFlags(c)
 	f.addHuntFlags(c, 1000)
-	c.Flags().DurationVar(&f.limit, "for", 0, "stop after this much real time")
+	c.Flags().DurationVar(&f.limit, "for", 0, "start no seed after this much real time")
 	c.Flags().StringVar(&f.resume, "resume", "", "save progress in this file and continue from it")
 	c.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "print how much each check judged, and the coverage of windows")
 	f.shard.Add(c)
@@ -130,7 +132,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	h := search.Hunt{
 		Strategy: strategy,
 		Fixed:    f.setValues(sc),
-		Scenario: sc.Harness(), From: f.seed, Jobs: f.jobs, Before: before, MarksOptional: f.given != nil,
+		Scenario: sc.Harness(), From: f.seed, Jobs: f.jobs, Before: before, Written: f.given != nil,
 		Change: func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) },
 		Each: func(r *search.Row) error {
 			step()
@@ -143,6 +145,9 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	t, err := f.run(ctx, a, sc, h)
 	wall := a.Now().Sub(begin)
 	done()
+	if err != nil { // whatever stopped the hunt, the next seed has no result
+		t.Gaps = append(pass.Gaps{unfinishedSeed(sc, f, t)}, t.Gaps...)
+	}
 	if e := rows.close(a, t.Seeds); err == nil {
 		err = e
 	}
@@ -155,6 +160,10 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	if err != nil {
 		return halted(ctx, err, sc, f, t)
 	}
+	if gaps := t.AllGaps(); len(t.Failures) == 0 && len(gaps) > 0 {
+		return app.Conclude(t.Worst(), gaps)
+	}
+
 	if ctx.Err() != nil && len(t.Failures) > 0 {
 		a.Warn("interrupted; continue with tornpage shrink on the plans named above")
 	} else if f.shard.Count > 0 && f.resume != "" {
@@ -163,6 +172,15 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 		hintAfter(a, sc, f, t, failures)
 	}
 	return app.Ended(app.CodeOf(t.Worst()))
+}
+
+// unfinishedSeed is the gap of a hunt that has stopped early.
+func unfinishedSeed(sc experiments.Scenario, f *huntFlags, t *search.Totals) pass.Gap {
+	seed := f.seed + t.Seeds
+	return pass.Gap{
+		Reason: fmt.Sprintf("seed %d did not finish", seed),
+		Next:   fmt.Sprintf("%s run %s --seed %d%s", program.Command(), f.argument(sc), seed, f.again()),
+	}
 }
 
 // chosenStrategy returns the strategy that --strategy names, or that of the given plan.
@@ -220,9 +238,6 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 	if refusal, ok := errors.AsType[scenario.InputError](err); ok {
 		return app.Usage(refusal, "try: tornpage list "+sc.Name)
 	}
-	if errors.Is(err, errNoSeed) {
-		return app.Unknown(err, fmt.Sprintf("give --for more than %v, or use --seeds instead", f.limit))
-	}
 
 	finished := fmt.Sprintf("%s of %s", format.Count(t.Seeds), format.Plural(f.seeds, "seed"))
 	budget := fmt.Sprintf("--seeds %d", f.seeds-t.Seeds)
@@ -239,7 +254,7 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 	e, hasAdvice := errors.AsType[*app.ExitError](err) // as a failed write of --csv or --resume has
 	if !hasAdvice {
 		if ctx.Err() != nil {
-			err = fmt.Errorf("interrupted after %s", finished)
+			err = fmt.Errorf("interrupted in seed %d, after %s", f.seed+t.Seeds, finished)
 		}
 		e = app.Unknown(err, "continue with "+on)
 	}

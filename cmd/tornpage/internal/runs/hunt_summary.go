@@ -28,8 +28,8 @@ func printTotals(
 	word := a.Paint(app.Green, "clean")
 	if len(t.Failures) > 0 {
 		word = a.Paint(app.Red, byCheck(t.Failures))
-	} else if t.Untested() {
-		word = a.Paint(app.Red, fmt.Sprintf("inconclusive (%s not reached)", format.Plural(uint64(len(t.Missed)), "required mark")))
+	} else if gaps := t.AllGaps(); len(gaps) > 0 {
+		word = a.Paint(app.Yellow, "inconclusive") + " (" + gaps.Summary() + ")"
 	}
 	operations := format.Plural(t.Outcomes.All(), "operation")
 	if t.PorcupineOps > 0 {
@@ -57,19 +57,12 @@ func printTotals(
 	if idle := t.Unexercised(); len(idle) > 0 && len(t.Failures) == 0 {
 		a.Warn("checks that no seed exercised: %s", strings.Join(idle, ", "))
 	}
-	for _, m := range t.Missed {
-		if len(t.Failures) > 0 { // untested code weakens only a clean result
-			break
+	if len(t.Failures) == 0 && t.Seeds < search.EnoughSeeds { // untested code weakens only a clean result
+		for _, mark := range t.Missed {
+			if mark != sim.MarkIOUnprotected { // that one is a gap with any number of seeds
+				a.Warn("%s: that code path is untested", t.DescribeMissed(mark))
+			}
 		}
-		if m == sim.MarkIOUnprotected {
-			a.Warn(`no crash tore an unprotected page write; in a plan, aim one with "after 3 %s on db kill db"`, m)
-			continue
-		}
-		a.Warn("mark %s was reached %s, need at least %d: that code path is untested",
-			m, format.Plural(t.Marks[m], "time"), search.Least(m))
-	}
-	if t.Untested() && len(t.Failures) == 0 && len(f.set) > 0 {
-		a.Warn("no seed failed; if a --set value turns that code off, more seeds will not reach it")
 	}
 	if t.Overloaded > 0 {
 		a.Warn("overload in %s: a client missed its time limit, while the server kept working", format.Plural(t.Overloaded, "seed"))

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
+	"tornpage/internal/pass"
 )
 
 // The JSON forms. Hashes are text, since 64 bits are above what JSON numbers
@@ -47,6 +48,7 @@ type RunJSON struct {
 	Scenario    string             `json:"scenario"`
 	Seed        uint64             `json:"seed"`
 	Result      string             `json:"result"`
+	Gaps        pass.Gaps          `json:"inconclusive,omitempty"`
 	Answer      string             `json:"answer,omitempty"`
 	Expected    string             `json:"expected,omitempty"`
 	Diverged    *divergedJSON      `json:"diverged,omitempty"`
@@ -147,6 +149,7 @@ type HuntJSON struct {
 	FirstSeed   uint64            `json:"first_seed"`
 	Seeds       uint64            `json:"seeds"`
 	Result      string            `json:"result"`
+	Gaps        pass.Gaps         `json:"inconclusive,omitempty"`
 	Hash        string            `json:"hash"`
 	Events      uint64            `json:"events"`
 	VirtualNS   int64             `json:"virtual_ns"`
@@ -162,7 +165,7 @@ type HuntJSON struct {
 	Porcupine   uint64            `json:"porcupine_ops"`
 	Overloaded  uint64            `json:"overloaded_seeds,omitempty"`
 	Windows     *WindowsJSON      `json:"windows,omitempty"`
-	Interrupted bool              `json:"interrupted,omitempty"` // Result covers only the seeds that had finished
+	Interrupted bool              `json:"interrupted,omitempty"`
 
 	Checks       map[string]search.CheckTotal `json:"checks,omitempty"`
 	CountedSeeds uint64                       `json:"counted_seeds"` // that Checks covers
@@ -181,7 +184,7 @@ type demandJSON struct {
 
 func totalsJSON(sc experiments.Scenario, f *runFlags, t *search.Totals, wall time.Duration, failures []failure) *HuntJSON {
 	j := &HuntJSON{
-		Scenario: sc.Name, FirstSeed: f.seed, Seeds: t.Seeds, Result: t.Worst().String(),
+		Scenario: sc.Name, FirstSeed: f.seed, Seeds: t.Seeds, Result: t.Worst().String(), Gaps: t.AllGaps(),
 		Hash: fmt.Sprintf("%016x", t.Hash), Events: t.Events, VirtualNS: int64(t.Virtual), WallNS: int64(wall),
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,

@@ -281,7 +281,7 @@ func (r *replayed) lines(a *app.App) (lines []string) {
 		hash = "hash differs: the code or plan changed since the recording"
 	}
 	if r.answer == "" {
-		return []string{fmt.Sprintf("%s: %s", r.file, headline(a, r.m))}
+		return []string{fmt.Sprintf("%s: %s", r.file, headline(a, r.simulation))}
 	}
 	colour := map[run.Answer]string{run.Reproduced: app.Yellow, run.Fixed: app.Green}[r.answer]
 	if colour == "" {

@@ -156,22 +156,15 @@ func periodically(a *app.App, save func(*search.Totals) error) func(*search.Tota
 	}
 }
 
-// errNoSeed ends a hunt whose time limit is shorter than its first seed.
-var errNoSeed = errors.New("no seed finished within the time limit, so nothing was tested")
-
-// run hunts until the seeds or the time are used up. Running out of time is a
-// good end, unless no seed has finished.
+// run hunts until the seeds or the time are used up.
 func (f *huntFlags) run(ctx context.Context, a *app.App, sc experiments.Scenario, h search.Hunt) (*search.Totals, error) {
 	if f.journal != nil {
 		return f.runBatches(ctx, a, h)
 	}
 	refreshCauses(ctx, h)
 
-	timed := ctx
 	if f.limit > 0 {
-		var cancel context.CancelFunc
-		timed, cancel = context.WithTimeout(ctx, f.limit)
-		defer cancel()
+		h.Deadline = time.Now().Add(f.limit)
 	}
 	save := func(*search.Totals) error { return nil }
 	if f.resume != "" {
@@ -181,18 +174,11 @@ func (f *huntFlags) run(ctx context.Context, a *app.App, sc experiments.Scenario
 	}
 
 	h.Seeds = f.seeds
-	t, err := h.Run(timed)
+	t, err := h.Run(ctx)
 	if err := save(t); err != nil {
 		return t, err
 	}
-
-	if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
-		return t, err
-	}
-	if t.Seeds == 0 {
-		return t, errNoSeed
-	}
-	return t, nil
+	return t, err
 }
 
 // save writes the file anew, whole or not at all.

@@ -123,7 +123,7 @@ func (f *runFlags) draw(sc experiments.Scenario, seed uint64) (faults.Plan, erro
 	}
 
 	change := func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) }
-	return search.Hunt{Scenario: sc.Harness(), Strategy: s, Change: change, MarksOptional: f.given != nil}.Plan(seed)
+	return search.Hunt{Scenario: sc.Harness(), Strategy: s, Change: change, Written: f.given != nil}.Plan(seed)
 }
 
 // keepDistinct removes seed.offset from a drawn plan that will lose its faults. It would repeat an earlier seed's run.
@@ -184,8 +184,14 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		file = f.saveFailure(a, sc, m)
 		s.story = tell(ctx, a, sc, m, s.reruns)
 	}
+	if m.Worst().Green() {
+		s.gaps = m.Gaps()
+	}
+	if f.given != nil {
+		s.idleSteps = m.IdleSteps()
+	}
 	if !a.JSON {
-		fmt.Fprintln(a.Out, headline(a, m))
+		fmt.Fprintln(a.Out, headline(a, s))
 	}
 	if err := printRun(a, s, file, &f.watch); err != nil {
 		return err
@@ -199,6 +205,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	case file != "":
 		a.Next("tornpage replay %s --log", app.QuoteFile(file))
 	case !m.Worst().Green(): // its plan could not be saved
+	case len(s.gaps) > 0: // they have next steps of their own
 	case f.watch.load.html != "":
 		a.Next("open %s", app.QuoteFile(f.watch.load.html))
 	case f.length > 0:
@@ -206,7 +213,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	default:
 		hintMoreSeeds(a, m, f.argument(sc), f.again())
 	}
-	return app.Ended(app.CodeOf(m.Worst().Result))
+	return app.Conclude(m.Worst().Result, s.gaps)
 }
 
 // saveFailure is savePlan for a failing run.

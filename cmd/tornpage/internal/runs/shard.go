@@ -82,6 +82,9 @@ func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h search.Hunt) (
 			total.Missed = nil // another shard may reach them
 		}
 	}
+	if f.shard.Count > 1 {
+		total.Gaps = nil // another shard may close them, and merging checks that
+	}
 	return total, f.journal.FinishShard()
 }
 

@@ -15,12 +15,16 @@ import (
 	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/format"
+	"tornpage/internal/pass"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
 
 // simulation is one run that a user waited for.
 type simulation struct {
+	gaps      pass.Gaps // of a run in which all checks hold
+	idleSteps pass.Gaps // of a written plan
+
 	reruns *rerun.Reruns // those that found the causes, or nil
 	m      *run.Traced
 	wall   time.Duration

@@ -15,12 +15,21 @@ import (
 )
 
 // headline is a run's verdict in one line.
-func headline(a *app.App, m *run.Traced) string {
+func headline(a *app.App, s simulation) string {
+	if len(s.gaps) > 0 {
+		return a.Paint(app.Yellow, "INCONCLUSIVE") + ": " + s.gaps.Summary()
+	}
+
+	m := s.m
 	checks := slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous)
 	worst, total := m.Worst().Result, format.Plural(len(checks), "check")
 	switch n := len(checksWith(checks, worst)); worst {
 	case checkers.Holds:
-		return a.Paint(app.Green, "PASSED") + ": all " + total + " hold"
+		text := a.Paint(app.Green, "PASSED") + ": all " + total + " hold"
+		if len(s.idleSteps) > 0 {
+			text += ", but " + s.idleSteps.Summary()
+		}
+		return text
 	case checkers.Broken:
 		return fmt.Sprintf("%s: %d of %s broken", a.Paint(app.Red, "FAILED"), n, total)
 	default:
@@ -42,6 +51,7 @@ func checksWith(verdicts []checkers.Verdict, r checkers.Result) (names []string)
 func (w *watchFlags) runJSON(s simulation, file string) (*RunJSON, error) {
 	m := s.m
 	j := jsonOf(m, s.wall, file)
+	j.Result, j.Gaps = run.Decide(m.Worst().Result, s.gaps).String(), s.gaps
 	j.Explanation = explainRun(m, s.story, file)
 	if bench.StatsOf(m.Stats).Load != nil {
 		j.Load = jsonOfLoad(bench.StatsOf(m.Stats).Load, &w.load)
@@ -224,11 +234,6 @@ func stepWarnings(m *run.Traced) (lines []string) {
 func warnings(m *run.Traced) (lines []string) {
 	if m.Interrupted {
 		return nil
-	}
-	for _, d := range demandsOf(m) {
-		if d.verdict.Vacuous() {
-			lines = append(lines, fmt.Sprintf("the run did not test demand=%v; it needs %s", d.guarantee, d.needs()))
-		}
 	}
 	for _, v := range m.Verdicts {
 		if v.Check == "progress" && v.Vacuous() {

@@ -80,7 +80,7 @@ func (v *view) rerun(ctx context.Context, here uint64, plans ...faults.Plan) (ui
 	}
 
 	v.Replay = changed
-	fmt.Fprintln(v.a.Out, headline(v.a, v.Run))
+	fmt.Fprintln(v.a.Out, headline(v.a, simulation{m: v.Run}))
 	if err := printRun(v.a, simulation{m: v.Run, story: tell(ctx, v.a, v.sc, v.Run, nil)}, "", &watchFlags{}); err != nil {
 		return here, err
 	}

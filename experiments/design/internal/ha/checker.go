@@ -61,6 +61,8 @@ func (c *leaseChecker) onMark(process, mark string) {
 		}
 	case "cluster.draining":
 		c.stableSince = faults.Never
+	case "cluster.released":
+		c.env.HandingOver(process)
 	}
 }
 

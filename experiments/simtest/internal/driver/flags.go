@@ -19,7 +19,7 @@ import (
 var (
 	seedFlag     = define("seed", "the first `seed`, and the only one without seeds or for; a number or a commit hash")
 	shardFlag    = define("shard", "run only part `I/N` of the seeds, for N parallel jobs")
-	seedsFlag    = define("seeds", "run so `many` seeds; default: as many as a second has room for")
+	seedsFlag    = define("seeds", "run so `many` seeds; default: 50, or more if they are short")
 	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m; 0: only a few")
 	planFlag     = define("plan", "run this plan or bundle `file`; with seeds, for, seed or shard, under other seeds")
 	shrinkFlag   = define("shrink", "shrink a failing plan for so many `runs`, or a time such as 5m; 0: leave it; default: 1000")
@@ -33,7 +33,10 @@ func define(name, usage string) *string {
 	return flag.String("tornpage."+name, os.Getenv(twin), usage+"; also "+twin)
 }
 
-// enoughEvents bounds a plain "go test", whatever a seed costs: some tenths of a
+// leastSeeds is how many seeds a plain "go test" runs under each strategy, however long they take.
+const leastSeeds = 50
+
+// enoughEvents ends a plain "go test" once it has run leastSeeds: some tenths of a
 // second up to a few. Counted in events, so that the same seeds run everywhere.
 const enoughEvents = 300_000
 
@@ -56,6 +59,7 @@ const automatic = -1
 type options struct {
 	first, seeds uint64
 	events       uint64                   // no further seed after so many; 0: no bound
+	least        uint64                   // seeds that run in spite of that bound
 	before       *search.Totals           // of the seeds that have already run; may be nil
 	chosen       bool                     // a first seed was named: nothing else runs
 	limit        time.Duration            // for all strategies together; 0: none
@@ -83,6 +87,9 @@ func parseFlags(cfg Config) (o options, err error) {
 			return o, fmt.Errorf("-tornpage.strategy: %w", err)
 		}
 		o.strategies = append(o.strategies, s)
+	}
+	if *forFlag == "" && *seedsFlag == "" && !cfg.RealProcesses { // a sweep makes their test thorough
+		o.least = leastSeeds
 	}
 	if *forFlag != "" && *forFlag != "0" {
 		o.events = 0

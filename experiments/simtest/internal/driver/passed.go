@@ -36,7 +36,7 @@ func (d *Driver) seedLine(strategy search.Strategy, seed uint64) string {
 	}
 
 	line := fmt.Sprintf("%s -tornpage.seed=%d", d.testCommand(), seed)
-	if d.steps == nil || *strategyFlag != "" {
+	if !d.hasSteps || *strategyFlag != "" {
 		line += " -tornpage.strategy=" + strategy.Name()
 	}
 	return line

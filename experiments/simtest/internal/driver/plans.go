@@ -35,7 +35,7 @@ func (d *Driver) kept() bool {
 		if d.replay(file, run.Options{}) {
 			continue
 		}
-		if d.steps != nil {
+		if d.hasSteps {
 			d.t.Errorf("this is a saved failure, which keeps its own faults; if the test has other ones now, delete %s", file)
 		}
 		return false

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"tornpage/faults"
 	"tornpage/internal/format"
 	"tornpage/internal/gocmd"
+	"tornpage/internal/pass"
 	"tornpage/sim"
 )
 
@@ -29,8 +29,8 @@ type Driver struct {
 	sc  run.Scenario // cfg.Scenario
 	opt options
 
-	settings []faults.KV   // of cfg.Choices, as a plan spells them
-	steps    *writtenSteps // nil if seeds draw their faults
+	settings []faults.KV // of cfg.Choices, as a plan spells them
+	hasSteps bool        // every seed has the same steps, which the user wrote
 
 	sweep Sweep  // nil unless the strategies include it
 	swept uint64 // plans of it that have ended
@@ -118,7 +118,7 @@ func (d *Driver) prepare() {
 func (d *Driver) newHunt(strategy search.Strategy) search.Hunt {
 	return search.Hunt{
 		Scenario: d.sc, Strategy: strategy, Jobs: runtime.GOMAXPROCS(0),
-		Change: d.withSettings, Fixed: d.settings, MarksOptional: d.steps != nil,
+		Change: d.withSettings, Fixed: d.settings, Written: d.hasSteps,
 	}
 }
 
@@ -135,8 +135,6 @@ func (d *Driver) planOf(strategy search.Strategy, seed uint64) faults.Plan {
 // hunt runs the seeds that opt selects. If one fails it reports that and returns false.
 func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals, ok bool) {
 	d.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(opt.limit, math.MaxInt64))
-	defer cancel()
 	var last *search.Row
 	var failed failures
 	events := uint64(0)
@@ -167,7 +165,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 			}
 		}
 
-		spent := opt.events > 0 && events >= opt.events
+		spent := opt.events > 0 && events >= opt.events && r.Seed-opt.first+1 >= opt.least
 		if spent || opt.isEnough != nil && opt.isEnough(events) || d.hasSeenEnough(failed, events) {
 			return search.ErrEnough
 		}
@@ -177,7 +175,10 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	d.guard(func() error {
 		hunt := d.newHunt(strategy)
 		hunt.From, hunt.Seeds, hunt.Each, hunt.Before = opt.first, opt.seeds, each, opt.before
-		all, err = hunt.Run(ctx)
+		if opt.limit > 0 {
+			hunt.Deadline = time.Now().Add(opt.limit)
+		}
+		all, err = hunt.Run(context.Background())
 		return nil
 	})
 	switch {
@@ -186,7 +187,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 		d.listOtherFailures(failed[1:])
 	case errors.Is(err, errDiffers):
 		d.differs(last.Ran())
-	case err != nil && !errors.Is(err, search.ErrEnough) && !errors.Is(err, context.DeadlineExceeded):
+	case err != nil && !errors.Is(err, search.ErrEnough):
 		d.t.Fatalf("simtest: %v", err)
 	default:
 		d.struck = append(d.struck, all.Struck...)
@@ -224,27 +225,22 @@ func (d *Driver) seeds() {
 		default:
 			others += fmt.Sprintf("; also %d seeds of strategy %s with %d crash points",
 				all.Seeds, strategy.Name(), all.Kills+all.PowerOffs)
-			first.Missed = slices.DeleteFunc(first.Missed, func(mark string) bool {
-				return all.Seeds > 0 && !slices.Contains(all.Missed, mark)
-			})
+			first.Missed = slices.DeleteFunc(first.Missed, func(mark string) bool { return !slices.Contains(all.Missed, mark) })
+			first.Gaps = first.Gaps.Shared(all.Gaps)
 		}
 		plans += all.Seeds
 	}
+
+	gaps := d.gapsOf(first)
 	switch {
-	case first.Seeds == 0:
-		d.t.Fatalf("simtest: not one seed ended within %v: give -tornpage.for more time", d.opt.limit)
-	case d.cfg.Custom && d.steps == nil && !d.opt.chosen && !d.runFixedPlans():
-	case !d.stepsTookEffect(first.Seeds):
+	case d.cfg.Custom && !d.hasSteps && !d.opt.chosen && !d.runFixedPlans():
 	case d.passedRuns == 0:
 		d.t.Errorf("all %d runs ended in known failures, so nothing else was tested", d.knownFailures)
-	case slices.Contains(first.Missed, sim.MarkIOUnprotected) && d.opt.chosen && first.Seeds == 1:
-		Notify(d.t, fmt.Sprintf("seed %d passes; warning: it wrote pages that a crash could tear beyond repair, and none was torn", d.opt.first))
+	case len(gaps) > 0 && d.opt.chosen && first.Seeds == 1: // this repeats one seed of a test, and is no test itself
+		Notify(d.t, fmt.Sprintf("seed %d passes, but %s", d.opt.first, gaps.Summary()))
 		d.showFirstSeed(opt.strategies[0])
-	case slices.Contains(first.Missed, sim.MarkIOUnprotected):
-		d.t.Errorf("in %s, the server wrote pages that a kill or a power cut could tear beyond repair, and none was torn; "+
-			"run more seeds or more crashes, or rule tears out with both disk.sector=8192 and kill.torn-writes=off", format.Plural(first.Seeds, "seed"))
-	case first.Untested():
-		d.t.Errorf("%d seeds never reached %s: what they are for was not tested", first.Seeds, strings.Join(first.Missed, ", "))
+	case len(gaps) > 0:
+		d.t.Errorf("no check failed in %s, but that is no pass\n%v", format.Plural(first.Seeds, "seed"), gaps)
 	default:
 		if d.knownFailures > 0 {
 			others += fmt.Sprintf("; %d of %d runs ended in known failures", d.knownFailures, d.runs)
@@ -258,6 +254,22 @@ func (d *Driver) seeds() {
 	}
 }
 
+// gapsOf returns what keeps seeds without a failure from being a pass.
+func (d *Driver) gapsOf(all *search.Totals) pass.Gaps {
+	d.t.Helper()
+
+	// A test's settings may turn off the code behind a required mark. A test without flags could then never pass.
+	if d.opt.least > 0 && len(d.settings) > 0 {
+		all.Missed = slices.DeleteFunc(all.Missed, func(mark string) bool {
+			if mark != sim.MarkIOUnprotected {
+				d.t.Logf("warning: %s", all.DescribeMissed(mark))
+			}
+			return mark != sim.MarkIOUnprotected
+		})
+	}
+	return all.AllGaps()
+}
+
 // summary is what a pass says, in one line.
 func (d *Driver) summary(all *search.Totals, wall time.Duration) string {
 	s := fmt.Sprintf("seeds %d to %d: %.0fs simulated in %.2fs (%.0fx), %d crash points, faults that took effect: %s",
@@ -266,7 +278,7 @@ func (d *Driver) summary(all *search.Totals, wall time.Duration) string {
 	if never := all.NeverStruck(); len(never) > 0 && d.swept == 0 { // a sweep says itself what it has left out
 		s += "; WARNING, planned but never took effect: " + join(never)
 	}
-	if disks := d.sc.Space.Names.Disks; d.cfg.Custom && !d.cfg.RealProcesses && d.steps == nil && len(disks) > 1 && !losesDisks(d.sc.Budget) {
+	if disks := d.sc.Space.Names.Disks; d.cfg.Custom && !d.cfg.RealProcesses && !d.hasSteps && len(disks) > 1 && !losesDisks(d.sc.Budget) {
 		s += "; no disk was lost, so replication was not tested: set Scenario.DiskLosses"
 	}
 	return s

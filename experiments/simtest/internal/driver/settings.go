@@ -15,7 +15,7 @@ func (d *Driver) withSettings(p faults.Plan) (faults.Plan, error) {
 		return p, nil
 	}
 	p, err := d.set(p, d.settings)
-	if d.steps == nil {
+	if !d.hasSteps {
 		p = run.DropAbsentClient(p)
 	}
 	return p, err
