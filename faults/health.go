@@ -42,6 +42,9 @@ func NewHealth(w World, hub string, under func(End) []string) *Health {
 // Spells are those of a process, by when they began.
 func (h *Health) Spells(process string) []Spell { return h.spells[process] }
 
+// Under returns the processes of a machine or a zone, or a process itself.
+func (h *Health) Under(e End) []string { return h.under(e) }
+
 // suffer notes that a state of the world begins to hurt processes, or no longer.
 func (h *Health) suffer(processes []string, state string, on bool) {
 	for _, p := range processes {

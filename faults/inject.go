@@ -209,8 +209,33 @@ func (in *Injector) lift(which func(effect) bool) {
 		if !told[x.slot] {
 			told[x.slot] = true
 			in.refresh(x.action)
+			in.keepDown(x)
 		}
 	}
+}
+
+// keepDown repeats the timed crashes whose processes were booted by the end of another crash.
+// A machine, for example, boots all of its processes when its power returns.
+func (in *Injector) keepDown(ended effect) {
+	topology, ok := in.world.(interface{ Under(End) []string })
+	if !ok || !takesDown(ended.action) {
+		return
+	}
+
+	booted := topology.Under(End(Describe(ended.action).On))
+	wasBooted := func(process string) bool { return slices.Contains(booted, process) }
+	for _, x := range in.active {
+		holdsDown := takesDown(x.action) && in.plan.Steps[x.step].For != 0 && x.slot != ended.slot
+		if holdsDown && slices.ContainsFunc(topology.Under(End(Describe(x.action).On)), wasBooted) {
+			x.action.descriptor().startOn(in, x.action)
+		}
+	}
+}
+
+// takesDown reports whether a lasting action ends processes.
+func takesDown(a Action) bool {
+	_, isZone := a.(Zone)
+	return isZone || Describe(a).Crashes
 }
 
 // refresh tells the world the state of an action's slot, merged over all

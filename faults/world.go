@@ -36,7 +36,7 @@ type World interface {
 	// what is up, to a host whose machine is off, or to a machine whose zone is
 	// down.
 	Boot(name string)
-	// SetPaused stops a process from running, or lets it run again.
+	// SetPaused stops a process from running, or lets it run again. A pause outlasts restarts.
 	SetPaused(host string, paused bool)
 	// SetZone powers off every machine of a zone, or boots them again.
 	SetZone(zone string, up bool)

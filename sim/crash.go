@@ -42,6 +42,7 @@ func (w *World) Boot(name string) {
 	inc.sends, inc.mischief = host.NewRand(key), host.NewRand(draw.Fold(key, "faults"))
 	p.inc = inc
 	w.log.Add(w.now, trace.Boot, inc.who(), p.boots, 0, 0)
+	w.SetPaused(name, p.paused)
 	proc{inc}.Go("main", func() {
 		p.boot(proc{inc})
 		w.log.Add(w.now, trace.Exit, inc.who(), inc.boot, 1, 0)
@@ -189,9 +190,12 @@ func (c *cores) reset() {
 }
 
 // SetPaused stops a process from running, or lets it run again: what came for
-// it meanwhile then happens at once.
+// it meanwhile then happens at once. A process that boots during a pause starts paused.
 func (w *World) SetPaused(name string, paused bool) {
-	inc := w.proc(name).inc
+	p := w.proc(name)
+	p.paused = paused
+
+	inc := p.inc
 	if inc == nil || inc.paused == paused {
 		return
 	}

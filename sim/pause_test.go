@@ -62,7 +62,7 @@ func TestPausedProcessSeesTheBreakLater(t *testing.T) {
 	}
 }
 
-// A paused process can die, and its next boot is not paused.
+// A paused process can die, and its next boot waits for the end of the pause.
 func TestKillWhilePaused(t *testing.T) {
 	l := start(t, 1, node{"a", "z", func(m host.Machine) { m.Sleep(time.Millisecond); m.Logf("boot %d", m.Boot()); idle(m) }})
 	l.must(t, 100*time.Microsecond)
@@ -71,8 +71,11 @@ func TestKillWhilePaused(t *testing.T) {
 	l.must(t, 5*time.Millisecond)
 	l.Kill("a")
 	l.Boot("a")
-	l.SetPaused("a", false)
 	l.must(t, 10*time.Millisecond)
+	require.Empty(t, l.said)
+
+	l.SetPaused("a", false)
+	l.must(t, 15*time.Millisecond)
 	require.Equal(t, []string{"a: boot 2"}, l.said)
 }
 

@@ -133,6 +133,7 @@ type process struct {
 	name     string
 	boot     func(host.Machine)
 	boots    uint64
+	paused   bool        // by SetPaused, also while it is down
 	last     error       // reason of the last exit
 	sends    draw.Stream // of the network, for what is sent when the process is gone
 	mischief draw.Stream // of faulty links, for its connections

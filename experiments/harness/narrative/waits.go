@@ -173,16 +173,12 @@ func (d *facts) downFor(server string, s span) (total time.Duration) {
 	return total
 }
 
-// pausedFor returns how much of a span the longest pause of a server took. A pause ends with its process.
+// pausedFor returns how much of a span the longest pause of a server took, without the time for which it was down.
 func (d *facts) pausedFor(server string, s span) (longest time.Duration) {
 	for _, f := range d.faults {
 		if pause := f.span(); f.Action == (faults.Pause{Host: server}) {
-			for _, o := range d.outages {
-				if o.Process == server && o.overlaps(pause) {
-					pause.to = min(pause.to, o.from)
-				}
-			}
-			longest = max(longest, pause.overlap(s))
+			shared := span{max(pause.from, s.from), min(pause.to, s.to)}
+			longest = max(longest, pause.overlap(s)-d.downFor(server, shared))
 		}
 	}
 	return longest

@@ -16,6 +16,7 @@ type StepEffect struct {
 	At, EndAt       time.Duration
 	// Hits is how many disk calls, sectors or messages the fault affected. A fault
 	// for which the simulator counts nothing, such as a kill or a pause, has 1 hit.
+	// It has none if its target was down throughout anyway, and one more for each boot that it meets.
 	// Network faults of one kind that overlap in time share their hits.
 	Hits uint64
 }
@@ -67,6 +68,9 @@ func (c *effectCounter) start(step int) {
 	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay:
 		e.Hits = 1
 	}
+	if c.isTargetDown(action) {
+		e.Hits = 0
+	}
 
 	// An instantaneous fault has no end, so the next one of its kind takes over the counters.
 	// Disks count separately. A second fail-sync also replaces one that is still waiting.
@@ -85,6 +89,26 @@ func (c *effectCounter) start(step int) {
 func (c *effectCounter) end(step int) {
 	c.effects[step].EndEvent, c.effects[step].EndAt = c.world.Event()+1, c.world.Now()
 	c.stopCounting(step)
+
+	// A second crash of the same target takes effect by outlasting the first.
+	for other := range c.open {
+		if action := c.steps[step].Action; faults.Describe(action).Crashes && c.steps[other].Action == action {
+			c.effects[other].Hits = max(c.effects[other].Hits, 1)
+		}
+	}
+}
+
+// isTargetDown reports whether a pause, a kill or a power-off finds nothing to stop.
+func (c *effectCounter) isTargetDown(action faults.Action) bool {
+	switch a := action.(type) {
+	case faults.Pause:
+		return !c.world.Up(a.Host)
+	case faults.Kill: // it delays the restart of a process that has exited
+		return !c.world.Up(a.Host) && c.world.LastExit(a.Host) == nil
+	case faults.PowerOff:
+		return !c.world.On(a.Machine)
+	}
+	return false
 }
 
 func (c *effectCounter) stopCounting(step int) {
@@ -117,6 +141,14 @@ func (c *effectCounter) triggered() (all []narrative.Step) {
 
 // count sums the counters of an action's kinds. Of the disks it takes only the action's own.
 func (c *effectCounter) count(action faults.Action) (sum uint64) {
+	switch action.(type) {
+	case faults.Pause, faults.Kill, faults.PowerOff:
+		for _, process := range (faults.OnSim{World: c.world}).Under(faults.End(faults.Describe(action).On)) {
+			sum += c.world.Boots(process)
+		}
+		return sum
+	}
+
 	counts := c.world.Strikes()
 	if name := diskOf(action); name.Disk != "" {
 		if disk, err := c.world.Disk(name.Machine, name.Disk); err == nil {

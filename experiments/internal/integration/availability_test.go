@@ -203,6 +203,33 @@ func TestErrorMeetsAwaitedRead(t *testing.T) {
 	require.Positive(t, runGreen(t, plan, run.Options{}).Effects[0].Hits)
 }
 
+func TestStepsOnAProcessThatIsDown(t *testing.T) {
+	const outage = "at 100ms for 100ms power-off db-m\n"
+	for steps, wantsHit := range map[string]bool{
+		outage + "at 150ms for 450ms pause db":                  true,
+		outage + "at 150ms for 450ms kill db":                   true,
+		outage + "at 150ms for 450ms power-off db-m":            true,
+		outage + "at 150ms for 450ms zone a down":               true,
+		"at 100ms for 500ms pause db\nat 150ms for 1ms kill db": true,
+
+		"at 100ms for 100ms zone a down\nat 150ms for 450ms power-off db-m": true,
+		"at 100ms for 500ms power-off db-m\nat 150ms for 10ms pause db":     false,
+		"at 100ms for 500ms power-off db-m\nat 150ms for 10ms kill db":      false,
+		"at 100ms for 500ms zone a down\nat 150ms for 10ms power-off db-m":  false,
+		"at 100ms for 500ms kill db\nat 150ms for 10ms kill db":             false,
+	} {
+		_, plan := parsePlan(t, "scenario local/register\nseed 1\n"+steps+"\nat 1s quiet\n")
+		result := runGreen(t, plan, run.Options{})
+		require.Equal(t, wantsHit, result.Effects[1].Hits > 0, steps)
+
+		// The server must stay silent until the last step has ended.
+		for _, op := range result.History.Ops {
+			isDuringSteps := 110*time.Millisecond < op.End && op.End < 600*time.Millisecond
+			require.False(t, isDuringSteps && op.Outcome == checkers.Committed, "answered at %v: %s", op.End, steps)
+		}
+	}
+}
+
 // BenchmarkGrowth runs every workload at one and ten times its size. The metric "growth" is the ratio of their CPU times.
 func BenchmarkGrowth(b *testing.B) {
 	for _, sc := range experiments.Scenarios() {
