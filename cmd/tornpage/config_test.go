@@ -118,3 +118,11 @@ func TestHugePlanIsRefusedWithoutAWrongSize(t *testing.T) {
 	_, stderr := expectExit(t, app.ExitUsage, "plan check huge")
 	require.Contains(t, stderr, "huge: larger than the limit of 64 MiB")
 }
+
+func TestSettingsNameOnlyWhatExists(t *testing.T) {
+	_, stderr := expectExit(t, app.ExitUsage, "run failover/register --seed 1 --no-faults --set cluster.instances=4 --set cluster.order=db5")
+	require.Contains(t, stderr, "raise cluster.instances")
+
+	_, stderr = expectExit(t, app.ExitUsage, "run local/register --seed 1 --set clients=2 --set only=1:0,3:0")
+	require.Contains(t, stderr, "there is no client 3")
+}

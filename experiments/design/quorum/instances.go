@@ -31,13 +31,13 @@ func instanceNames(count int) (names []string) {
 	return names
 }
 
-// readInstanceCount includes every instance that the order names, whatever count a hunt has drawn.
+// readInstanceCount includes those of the first three instances that the order names, whatever count a hunt has drawn.
 func readInstanceCount(v *scenario.Values) int {
 	count := int(v.Config("cluster.instances", "database instances db, db2, db3 and so on: a writer and its replicas").
 		Runtime().Int(targetedInstances, 1, maxInstances))
 
 	for _, name := range splitOrder(readOrder(v)) {
-		count = max(count, 1+slices.Index(instanceNames(maxInstances), name))
+		count = max(count, 1+slices.Index(instanceNames(targetedInstances), name))
 	}
 	return count
 }
@@ -66,8 +66,8 @@ func readInstances(v *scenario.Values) ([]string, error) {
 	order := splitOrder(text)
 	for i, name := range order {
 		if !slices.Contains(names, name) || slices.Contains(order[:i], name) {
-			err := fmt.Errorf("%q is no instance or is named twice; give ascending, descending, or names from db to %s",
-				name, instanceAt(maxInstances-1))
+			err := fmt.Errorf("%q is no instance or is named twice; give ascending, descending, or names from db to %s, "+
+				"or raise cluster.instances", name, instanceAt(max(len(names), targetedInstances)-1))
 			return names, &faults.SettingError{Line: "config", Key: orderKey, Err: err}
 		}
 	}

@@ -57,8 +57,10 @@ const (
 	longestRun = 1000 * time.Hour
 )
 
+const defaultClients = 4
+
 func readClientCount(v *Values) int {
-	return int(v.Param("clients", "concurrent client sessions").Measured("16").Runtime().Int(4, 1, MaxClients))
+	return int(v.Param("clients", "concurrent client sessions").Measured("16").Runtime().Int(defaultClients, 1, MaxClients))
 }
 
 // ReadClients reads the part of Basics that is on the scenario line.
@@ -68,7 +70,8 @@ func ReadClients(v *Values) (s Basics) {
 	s.Ops = int(v.Param("ops", "operations of all clients together; if unset, they go on until the plan's faults have ended").In(counted).Int(DefaultOps, 1, 1_000_000))
 	s.Only = readField(v.Param("only", "the operations to run; shrinking sets it").In(counted),
 		func(v *faults.Values, key string) Selection {
-			return faults.Parsed(v, key, Selection{}, ParseSelection)
+			clients := int(v.Int("clients", defaultClients, 1, MaxClients))
+			return faults.Parsed(v, key, Selection{}, func(text string) (Selection, error) { return parseAmong(text, clients) })
 		},
 		func() (string, string) { return "all", "all, none, CLIENT:FROM-TO,..." })
 	s.Reroute = Optional(v.Param("reroute", "while the writer or the replica is unreachable, half of the clients use the other one; off if the plan sets only")).

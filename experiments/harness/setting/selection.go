@@ -61,6 +61,15 @@ func ParseSelection(text string) (Selection, error) {
 	return s, nil
 }
 
+// parseAmong is ParseSelection for a run with so many clients.
+func parseAmong(text string, clients int) (Selection, error) {
+	s, err := ParseSelection(text)
+	if last := len(s.parts) - 1; err == nil && last >= 0 && s.parts[last].client > clients {
+		err = fmt.Errorf("there is no client %d; name clients from 1 to %d, or raise clients", s.parts[last].client, clients)
+	}
+	return s, err
+}
+
 // SelectOps selects single operations: for each client, by number, those that it
 // does.
 func SelectOps(ops map[int][]int) Selection {
