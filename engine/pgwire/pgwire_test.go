@@ -202,7 +202,7 @@ func TestOversizedMessageIsReadBeforeClosing(t *testing.T) {
 
 func TestStartupSettings(t *testing.T) {
 	settings, err := startupSettings(map[string]string{"user": "u", "DateStyle": "ISO",
-		"options": ` -c search_path="Mixed",b  -cdatestyle=German	--application-name=a\ 'b\\`})
+		"options": ` -c search_path="Mixed",b  -cdatestyle=German	--application-name=a\ 'b\\`}, map[string]string{"datestyle": "overridden"})
 	require.NoError(t, err)
 	require.Equal(t, map[string]string{"search_path": `"Mixed",b`, "datestyle": "ISO", "application_name": `a 'b\`}, settings)
 }
@@ -249,7 +249,7 @@ func FuzzDecoder(f *testing.F) {
 		if len(data) < frameHeader {
 			return
 		}
-		_, _ = startupSettings(map[string]string{"options": string(data)})
+		_, _ = startupSettings(map[string]string{"options": string(data)}, nil)
 		_, _ = decodeStartup(slices.Clone(data))
 		_ = new(Client).receive(data, &response{})
 		_ = new(pgproto3.SASLInitialResponse).Decode(data)

@@ -31,6 +31,8 @@ type Config struct {
 	AsyncCommit bool
 	// RemoteApply and RemoteWrite are as in sql.Config.
 	RemoteApply, RemoteWrite bool
+	// SessionDefaults are run-time parameters, by lower-case name, for clients that do not set them.
+	SessionDefaults map[string]string
 	// MemoryLimit bounds the messages, statements and portals of all sessions, in bytes. 0: 1 GiB.
 	MemoryLimit int
 	// Authenticate, if set, starts the SCRAM-SHA-256 exchange that a user must pass.

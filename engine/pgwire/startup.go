@@ -112,7 +112,7 @@ func (s *session) challenge(request pgproto3.BackendMessage, response pgproto3.F
 
 // open starts the SQL session of an authenticated client.
 func (s *session) open(params map[string]string) error {
-	settings, err := startupSettings(params)
+	settings, err := startupSettings(params, s.server.cfg.SessionDefaults)
 	if err != nil {
 		return err
 	}
@@ -140,9 +140,10 @@ func (s *session) open(params map[string]string) error {
 }
 
 // startupSettings returns the run-time settings in the startup parameters, including
-// those that PGOPTIONS passes as "-c name=value" or "--name=value".
-func startupSettings(params map[string]string) (map[string]string, error) {
+// those that PGOPTIONS passes as "-c name=value" or "--name=value". They override the defaults.
+func startupSettings(params, defaults map[string]string) (map[string]string, error) {
 	words, settings := splitOptions(params["options"]), map[string]string{}
+	maps.Copy(settings, defaults)
 	for i := 0; i < len(words); i++ {
 		word := words[i]
 		if word == "-c" && i+1 < len(words) {

@@ -57,6 +57,9 @@ func Local(sessions db.Backend) func() (Backend, error) {
 	return func() (Backend, error) { return store.NewLocal(sessions.NewSession()), nil }
 }
 
+// CheckSetting returns the error that SET would for a parameter's value.
+func CheckSetting(name, value string) error { return session.CheckSetting(name, value) }
+
 // AsError returns the Error in err's chain, or else an internal error (XX000).
 func AsError(err error) *Error { return pgerr.From(err) }
 

@@ -41,6 +41,7 @@ type childSpec struct {
 	Deployment     oshost.Config
 	Sockets        socketDir
 	MaxConnections int
+	Defaults       map[string]string // of sessions
 	Auth           *authenticator
 	OwnerUID       *int // the only account that may connect; set if Auth is nil
 	TLS            *tlsSpec
@@ -154,7 +155,7 @@ func (n *node) sqlConfig() pgwire.Config {
 	cfg := pgwire.Config{MaxConnections: n.MaxConnections, SharedCatalog: n.env.Endpoints.SharedCatalog,
 		AsyncCommit: n.env.Settings.AsyncCommit, RemoteApply: n.env.RemoteApply, RemoteWrite: n.env.RemoteWrite,
 		MemoryLimit: sqlMemoryLimit(n.env.Settings.Compute.Pool.Frames),
-		FillSecret:  func(key []byte) { _, _ = rand.Read(key) }}
+		FillSecret:  func(key []byte) { _, _ = rand.Read(key) }, SessionDefaults: n.Defaults}
 	if n.Auth != nil {
 		cfg.Authenticate = n.Auth.begin
 	}

@@ -28,6 +28,8 @@ type Options struct {
 	Data     string // the data directory, created if missing
 	// MasterKeyFile encrypts a new data directory, and is needed to open it again.
 	MasterKeyFile string
+	// SessionDefaults are as in pgwire.Config.
+	SessionDefaults map[string]string
 
 	Listen         string // an IP address, "localhost" (the default) or "*"
 	Port           uint16 // 0: any free port
@@ -184,6 +186,7 @@ func (o Options) newSpec() (s childSpec, err error) {
 	if s.MaxConnections = o.MaxConnections; o.MaxConnections < 1 || o.MaxConnections > pgwire.MaxConnections {
 		return s, fmt.Errorf("invalid limit of %d connections: expected 1 to %d", o.MaxConnections, pgwire.MaxConnections)
 	}
+	s.Defaults = o.SessionDefaults
 	if s.Design, err = newDesignSpec(o); err != nil {
 		return s, err
 	}

@@ -16,8 +16,8 @@ import (
 
 // ConfigFlag is the value of --config: files in the syntax of postgresql.conf.
 type ConfigFlag struct {
-	// HasDataDirectory says that the server keeps the choices of initdb, which no postgresql.conf states, with its data.
-	HasDataDirectory bool
+	// Serves says that the server is real. It has clients' sessions, and keeps the choices of initdb with its data.
+	Serves bool
 
 	files   []string
 	config  pgconf.Config
@@ -54,7 +54,7 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	}
 	f.inFiles = slices.Clone(parameters)
 	defaults := pgconf.FileDefaults
-	if !f.HasDataDirectory {
+	if !f.Serves {
 		defaults += pgconf.InitdbDefaults
 	}
 	parameters = overrideParameters(pgconf.WithDefaults(f.files, parameters, defaults, knownKeys()), set, factors)
@@ -65,6 +65,16 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	if f.config, err = translateConfig(parameters); err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
+
+	// If a setting applies, Enforce fails, so what add does with it no longer matters.
+	applies := func(kv faults.KV) bool {
+		inapplicable, _ := add([]faults.KV{kv})
+		return len(inapplicable) == 0
+	}
+	if err := f.config.Enforce(f.Serves, applies); err != nil {
+		return err
+	}
+
 	var settings []faults.KV
 	for _, s := range f.config.Settings {
 		settings = append(settings, s.KV)
@@ -115,6 +125,9 @@ func (f *ConfigFlag) warnIgnored(a *App, inapplicable []string) {
 
 // Unsafe returns the lines that are not simulated, and let a power cut corrupt the server. It is called after Apply.
 func (f *ConfigFlag) Unsafe() []string { return f.config.Unsafe }
+
+// SessionDefaults returns the parameters with which a real server's sessions begin. It is called after Apply.
+func (f *ConfigFlag) SessionDefaults() map[string]string { return f.config.SessionDefaults }
 
 // Server returns the real server that the files describe, or nil if none is from
 // "tornpage calibrate". It is called after Apply.

@@ -16,7 +16,10 @@ var walSizeKeys = []string{"wal.segment", "checkpoint.target", "pool.pages", "ch
 func Override(flag string, kv faults.KV) (p Parameter, ok bool) {
 	name := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(strings.TrimSpace(kv.Key)))
 	p = Parameter{Name: name, Value: strings.Trim(kv.Value, ` '"`), Where: flag}
-	if valueReaders[name] != nil || name == "synchronous_standby_names" {
+	if name == "search_path" { // double quotes are part of its value
+		p.Value = strings.Trim(kv.Value, " '")
+	}
+	if valueReaders[name] != nil || isRestricted(name) || p.OnlyDerives() {
 		return p, true
 	}
 	p.Name, ok = faults.Aliases{}.Key(kv.Key, walSizeKeys)
@@ -43,7 +46,7 @@ func NeedsTranslation(kv faults.KV, known []string) bool {
 
 	_, isSetting := faults.Aliases{}.Key(p.Name, known)
 	p.Value = readValue(p)
-	t := translator{last: map[string]Parameter{p.Name: p}}
+	t := translator{Config: Config{last: map[string]Parameter{p.Name: p}}}
 	_, isLimited := limits[p.Name]
 	return !isSetting || strings.HasPrefix(p.Value, "-") || isLimited && (p.Value == "0" || t.limit(p) != p.Value)
 }
@@ -67,7 +70,8 @@ func (c Config) Derived() []Setting {
 
 // OnlyDerives reports whether a parameter has no setting of its own, but enters into derived ones.
 func (p Parameter) OnlyDerives() bool {
-	return p.Name == "max_wal_size" || p.Name == "min_wal_size" || p.Name == "wal_buffers" && p.Value == "-1"
+	names := []string{"max_wal_size", "min_wal_size", "wal_keep_size", "primary_slot_name", "wal_receiver_create_temp_slot"}
+	return slices.Contains(names, p.Name) || p.Name == "wal_buffers" && p.Value == "-1"
 }
 
 // AffectsDerived reports whether a parameter can change a derived setting.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -29,6 +30,9 @@ type Parameter struct {
 	Where       string // FILE:LINE
 	Assumed     bool   // its comment begins with "assumed", as in a file of tornpage calibrate
 	BuiltIn     bool   // it is a default or from a built-in server, and so need not apply to the workload and design
+
+	overlay bool   // it is from a file after the first
+	typed   string // Value before Translate converted it to its base unit
 }
 
 // Read returns the parameters of the files in order, with include, include_if_exists
@@ -36,8 +40,12 @@ type Parameter struct {
 // follows its main file. The notes say whether one was found. A path that does not exist may be one of ServerNames.
 func Read(paths ...string) (parameters []Parameter, notes []string, err error) {
 	var r reader
+	inFirstFile := math.MaxInt
 	for i, path := range paths {
 		first := len(r.parameters)
+		if i == 1 {
+			inFirstFile = first
+		}
 		if builtIn, ok := builtInServer(path); ok {
 			r.parameters = append(r.parameters, builtIn...)
 			continue
@@ -53,6 +61,10 @@ func Read(paths ...string) (parameters []Parameter, notes []string, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
+	}
+
+	for i := range r.parameters {
+		r.parameters[i].overlay = i >= inFirstFile
 	}
 	return r.parameters, r.notes, nil
 }

@@ -1,6 +1,7 @@
 package pgconf
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -23,14 +24,19 @@ type Config struct {
 	Ignored  []string  // names of the parameters that have no setting
 	Notes    []string  // where the simulated server differs from the configured one in a way that changes results
 	Unsafe   []string  // lines such as "fsync = off", which are not simulated and let a power cut corrupt the server
+
+	SessionDefaults map[string]string // set by Enforce
+
+	last map[string]Parameter // by name
 }
 
 // Translate maps parameters to the known keys. The last assignment of a setting wins.
 // Values are converted to tornpage's units, but their ranges are not checked.
 func Translate(parameters []Parameter, known []string, aliases faults.Aliases) (Config, error) {
-	t := translator{known: known, aliases: aliases, last: map[string]Parameter{}}
+	t := translator{known: known, aliases: aliases, Config: Config{last: map[string]Parameter{}}}
 	parameters = slices.Clone(parameters)
 	for i := range parameters {
+		parameters[i].typed = parameters[i].Value
 		parameters[i].Value = readValue(parameters[i])
 		t.last[parameters[i].Name] = parameters[i]
 	}
@@ -55,7 +61,6 @@ type translator struct {
 	Config
 	known   []string
 	aliases faults.Aliases
-	last    map[string]Parameter // by name
 }
 
 func (t *translator) translate(p Parameter) error {
@@ -141,6 +146,10 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 		if p.Value == "" {
 			kv.Value = "off"
 		}
+	case "hot_standby_feedback":
+		// PostgreSQL also reports when it connects. Replicas here send datagrams, so they repeat them often.
+		intervals := map[string]string{"on": "100ms", "off": "0s"}
+		kv = faults.KV{Key: "feedback.every", Value: cmp.Or(intervals[p.Value], p.Value)}
 	case "checkpoint_completion_target": // the setting is a whole percentage
 		if target, err := strconv.ParseFloat(p.Value, 64); err == nil {
 			kv.Value = strconv.FormatFloat(target, 'f', 2, 64)

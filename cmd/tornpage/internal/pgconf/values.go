@@ -26,6 +26,11 @@ var valueReaders = map[string]valueReader{
 	"wal_log_hints":           readBool,
 	"zero_damaged_pages":      readBool,
 
+	"hot_standby":                   readBool,
+	"hot_standby_feedback":          readBool,
+	"default_transaction_read_only": readBool,
+	"wal_receiver_create_temp_slot": readBool,
+
 	"recovery_prefetch":  enum("try"),
 	"synchronous_commit": enum("local", "remote_write", "remote_apply"),
 	"wal_compression":    enum("pglz", "lz4", "zstd"),
@@ -36,6 +41,7 @@ var valueReaders = map[string]valueReader{
 	"max_wal_size":           integer(memoryUnits, "MB", 2),
 	"min_wal_size":           integer(memoryUnits, "MB", 2),
 	"shared_buffers":         integer(memoryUnits, "8kB", 16),
+	"wal_keep_size":          integer(memoryUnits, "MB", 0),
 	"wal_buffers":            integer(memoryUnits, "8kB", -1),
 
 	"autovacuum_naptime": integer(timeUnits, "s", 1),
@@ -43,6 +49,8 @@ var valueReaders = map[string]valueReader{
 	"checkpoint_timeout": integer(timeUnits, "s", 30),
 	"wal_writer_delay":   integer(timeUnits, "ms", 1),
 
+	"max_standby_streaming_delay": integer(timeUnits, "ms", -1),
+	"recovery_min_apply_delay":    integer(timeUnits, "ms", 0),
 	"wal_retrieve_retry_interval": integer(timeUnits, "ms", 1),
 
 	"autovacuum_vacuum_cost_limit":       integer(nil, "", -1),

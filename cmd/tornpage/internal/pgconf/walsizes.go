@@ -31,7 +31,22 @@ func (t *translator) deriveWALSizes() error {
 	}
 	pages := max(8, min(t.number("pool.pages", 16384)/32, segment/8192))
 	t.derive("wal.buffer", fmt.Sprint(pages*8, "KiB"), "wal_buffers", "shared_buffers")
-	return nil
+	return t.deriveHeldWAL()
+}
+
+// deriveHeldWAL sets how much WAL is kept for a standby: wal_keep_size, or what its replication slot may hold if
+// that is more. No file lists a server's slots, so one is assumed if a parameter names it or limits it.
+func (t *translator) deriveHeldWAL() error {
+	kept, err := t.megabytes("wal_keep_size", 0)
+	if t.last["primary_slot_name"].Value != "" || t.last["wal_receiver_create_temp_slot"].Value == "on" {
+		t.derive("wal.held", "1TB", "primary_slot_name", "wal_receiver_create_temp_slot")
+	}
+
+	if kept > t.number("wal.held", kept) {
+		t.Settings = slices.DeleteFunc(t.Settings, func(s Setting) bool { return s.From.Name == "max_slot_wal_keep_size" })
+	}
+	t.derive("wal.held", fmt.Sprint(min(max(kept>>10, 1), 1<<30), "KiB"), "wal_keep_size")
+	return err
 }
 
 // completionTarget returns checkpoint_completion_target, before it is rounded to a percentage.

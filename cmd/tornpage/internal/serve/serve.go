@@ -43,10 +43,11 @@ account can connect, and only on loopback.`,
 			if err := f.resolve(a.Env(passwordEnv)); err != nil {
 				return app.Usage(err, hint)
 			}
-			f.config.HasDataDirectory = true
+			f.config.Serves = true
 			if err := f.config.Apply(a, &f.Settings, nil, f.AddDefaults); err != nil {
 				return app.Usage(err, hint)
 			}
+			f.SessionDefaults = f.config.SessionDefaults()
 			err := f.config.Explain(serve.Run(c.Context(), f.Options), f.Settings)
 			if _, invalid := errors.AsType[serve.OptionError](err); invalid {
 				return app.Usage(err, hint)

@@ -79,6 +79,8 @@ const (
 
 var parameters = [...]parameter{
 	{name: "application_name", accepted: "*", spell: spellName, reported: true},
+	{name: "array_nulls", initial: "on", accepted: "on", spell: spellBool},
+	{name: "backslash_quote", initial: "safe_encoding", accepted: "safe_encoding|on"},
 	{name: "bytea_output", initial: "hex", accepted: "hex"},
 	{name: "check_function_bodies", initial: "on", accepted: "on|off", spell: spellBool},
 	{name: "client_encoding", initial: "UTF8", accepted: "utf8|unicode|sqlascii", spell: spellEncoding, synonyms: true, reported: true},
@@ -91,6 +93,7 @@ var parameters = [...]parameter{
 	{name: "default_" + readOnly, initial: "off", accepted: "on|off", spell: spellBool, reported: true},
 	{name: "default_with_oids", initial: "off", accepted: "off", spell: spellBool},
 	{name: "escape_string_warning", initial: "on", accepted: "on|off", spell: spellBool},
+	{name: "exit_on_error", initial: "off", accepted: "off", spell: spellBool},
 	{name: "extra_float_digits", initial: "1", accepted: "1|2|3"},
 	{name: "idle_in_transaction_session_timeout", initial: "0", accepted: "0", spell: spellTimeout},
 	{name: "idle_session_timeout", initial: "0", accepted: "0", spell: spellTimeout},
@@ -101,6 +104,7 @@ var parameters = [...]parameter{
 	{name: "jit", initial: "off", accepted: "off", spell: spellBool},
 	{name: "lock_timeout", initial: "0", accepted: "0", spell: spellTimeout},
 	{name: "max_identifier_length", initial: "63"},
+	{name: "quote_all_identifiers", initial: "off", accepted: "off", spell: spellBool},
 	{name: "role", initial: "none", accepted: "*"},
 	{name: "row_security", initial: "on", accepted: "on|off", spell: spellBool},
 	{name: "search_path", initial: catalog.DefaultSearchPath, accepted: "*", list: true},
@@ -108,13 +112,16 @@ var parameters = [...]parameter{
 	{name: "server_version", initial: "15.0 (tornpage)", reported: true},
 	{name: "server_version_num", initial: "150000"},
 	{name: sessionUser, accepted: "*", reported: true},
+	{name: "session_replication_role", initial: "origin", accepted: "origin|local"},
 	{name: "standard_conforming_strings", initial: "on", accepted: "on", spell: spellBool, reported: true},
 	{name: "statement_timeout", initial: "0", accepted: "*", spell: spellTimeout},
 	{name: synchronousCommit, initial: "on", accepted: "on|off|local|remote_write|remote_apply", spell: spellCommitLevel},
 	{name: "TimeZone", initial: "UTC", accepted: utcNames, synonyms: true, reported: true},
+	{name: "timezone_abbreviations", initial: "Default", accepted: "default", synonyms: true},
 	{name: isolation, initial: "read committed", accepted: isolationLevels},
 	{name: readOnly, initial: "off", accepted: "on|off", spell: spellBool},
 	{name: "transaction_timeout", initial: "0", accepted: "0", spell: spellTimeout},
+	{name: "transform_null_equals", initial: "off", accepted: "off", spell: spellBool},
 	{name: "xmloption", initial: "content", accepted: "content|document"},
 }
 
@@ -125,6 +132,15 @@ func findParameter(name string) (parameter, error) {
 		}
 	}
 	return parameter{name: name}, pgerr.Unsupported("the configuration parameter %q", name)
+}
+
+// CheckSetting returns the error that SET would for a parameter's value.
+func CheckSetting(name, value string) error {
+	p, err := findParameter(name)
+	if err == nil {
+		_, err = p.normalize(value)
+	}
+	return err
 }
 
 func displayName(name string) string {
