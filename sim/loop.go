@@ -18,6 +18,9 @@ func (w *World) Stop() {
 // CheckCalls has f called, on the caller's goroutine, whenever a process uses its machine.
 func (w *World) CheckCalls(f func()) { w.loop.CheckCall = f }
 
+// OnBlock has f called whenever a process is about to block. nil ends that.
+func (w *World) OnBlock(f func()) { w.loop.OnBlock = f }
+
 // Why says why Run returned.
 type Why uint8
 

@@ -180,6 +180,10 @@ func (g *Group) Running() *Task { return g.running() }
 
 func (g *Group) running() *Task {
 	g.Alive()
+	if g.loop.OnBlock != nil {
+		g.loop.OnBlock()
+	}
+
 	t := g.loop.current
 	if t == nil || t.group != g {
 		panic("coop: a blocking call outside of a task of its own process (in a handler, or in a goroutine not started by Machine.Go?)")

@@ -48,7 +48,9 @@ type Loop struct {
 	// CheckCall, if set, is called first by whoever uses a group, on the caller's
 	// goroutine. Tests use it to catch goroutines that are not tasks.
 	CheckCall func()
-	failed    *failure
+	// OnBlock, if set, is called before a call that blocks or lets other tasks run. It may panic to forbid that.
+	OnBlock func()
+	failed  *failure
 }
 
 type failure struct {

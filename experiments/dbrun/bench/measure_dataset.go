@@ -189,7 +189,7 @@ func bulkLoad(ctx context.Context, s *dbrun.Spec, p faults.Plan, opt Instruments
 	if x.Interrupted {
 		return nil, cmp.Or(m.spill.end(), ctx.Err())
 	} else if !ok || m.spill.Err() != nil {
-		return nil, cmp.Or(m.spill.end(), m.failure())
+		return nil, cmp.Or(x.System.Err(), m.failure())
 	}
 	data.statistics, data.spillFile = x.Driver.(*benchmarkDriver).statistics, m.spill.file
 	for _, machine := range x.World.Machines() {

@@ -97,7 +97,7 @@ func (p Probe) Run(x *dbrun.Run) (_ *Usage, err error) {
 	} else {
 		m.Drive()
 	}
-	if err := m.spill.end(); err != nil {
+	if err := x.System.Err(); err != nil {
 		return nil, err
 	} else if x.Interrupted {
 		return nil, x.Options.Context.Err()
