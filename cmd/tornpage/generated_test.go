@@ -53,7 +53,7 @@ const commandConventions = `## Conventions
 - If an input file is not readable by everybody, or with -D, only you can read the outputs.
 - Only one process at a time can use a file of --resume. It locks FILE.tornpage-lock, which does no harm if a kill leaves it behind.
 - Ctrl-C or SIGTERM stops a command, which prints its partial results and exits with 2, or with 1 if it had already found a
-  failure. A second Ctrl-C ends the process immediately.
+  failure. After 4 seconds, or a second Ctrl-C, it ends without them. Only serve may take longer, for its last checkpoint.
 `
 
 // commandReference lists the commands. It leaves their flags to --help.

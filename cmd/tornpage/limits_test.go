@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
 	"tornpage/cmd/tornpage/internal/app"
@@ -45,6 +46,18 @@ func TestInterruptKeepsPartialResults(t *testing.T) {
 		require.Contains(t, fileText(t, "events"), " starts (boot 1)")
 		require.NoDirExists(t, "failures")
 	}
+}
+
+func TestInterruptEndsAStuckCommand(t *testing.T) {
+	defer func(grace time.Duration) { app.InterruptGrace = grace }(app.InterruptGrace)
+	app.InterruptGrace = time.Millisecond
+	ctx, cancel := context.WithCancel(t.Context())
+	stuck := &cobra.Command{Use: "study", Run: func(*cobra.Command, []string) {
+		cancel()
+		<-t.Context().Done()
+	}}
+	stuck.SetArgs([]string{})
+	require.ErrorContains(t, new(app.App).ExecuteInterruptibly(ctx, stuck, nil), "did not stop")
 }
 
 func TestInterruptAbandonsBlockedWork(t *testing.T) {

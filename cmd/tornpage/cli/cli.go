@@ -91,11 +91,12 @@ func run() int {
 		// Collect earlier than that when memory runs short.
 		debug.SetMemoryLimit(sysmem.Available() / 4 * 3)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	terminated, stopTerm := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(terminated, os.Interrupt)
 	// A later Ctrl-C kills the process. Wrappers such as timeout(1) deliver the first one twice.
-	context.AfterFunc(ctx, func() { time.AfterFunc(app.InterruptGrace, stop) })
+	context.AfterFunc(ctx, func() { time.AfterFunc(app.InterruptGrace, func() { stop(); stopTerm() }) })
 	a := &app.App{
-		Out: os.Stdout, Err: os.Stderr, Env: os.Getenv, Now: time.Now,
+		Out: os.Stdout, Err: os.Stderr, Env: os.Getenv, Now: time.Now, Terminated: terminated.Done(),
 		OutTTY: term.IsTerminal(int(os.Stdout.Fd())), ErrTTY: term.IsTerminal(int(os.Stderr.Fd())),
 	}
 	a.Width = terminalWidth()

@@ -34,6 +34,7 @@ type App struct {
 	CacheDir    string               // the user's cache directory; "": none, as in tests
 	Experiments []compare.Experiment // nil: all that there are
 	Merged      *resume.Journal      // set by merge: the results of all shards
+	Terminated  <-chan struct{}      // closed by SIGTERM, but not by Ctrl-C
 
 	// Rename puts the name of a user's own command line in place of "tornpage" in
 	// the commands that a text suggests. It is nil in tornpage itself.

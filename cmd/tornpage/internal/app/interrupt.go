@@ -3,7 +3,7 @@ package app
 import (
 	"context"
 	"errors"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,16 +14,33 @@ var InterruptGrace = 500 * time.Millisecond
 
 var ErrInterrupted error = &ExitError{ExitUnknown, errors.New("interrupted")}
 
-// abandonable commands have no partial results and nothing to clean up. Every
-// other command must watch its context.
-var abandonable = []string{"check", "demo", "diff", "events", "export", "hashes", "print", "show"}
-
-// ExecuteInterruptibly runs the command that args select.
-func ExecuteInterruptibly(ctx context.Context, root *cobra.Command, args []string) error {
-	if c, _, err := root.Find(args); err == nil && slices.Contains(abandonable, c.Name()) {
+// ExecuteInterruptibly runs the command that args select. Once ctx is cancelled, the command has a few
+// seconds to print its partial results and clean up. It is then abandoned, even if it is stuck in a loop.
+func (a *App) ExecuteInterruptibly(ctx context.Context, root *cobra.Command, args []string) error {
+	interrupted, grace := ctx.Done(), 8*InterruptGrace
+	switch c, _, _ := root.Find(args); c.Name() {
+	case "check", "demo", "diff", "events", "export", "hashes", "print", "show": // no partial results, and nothing to clean up
 		return AbandonOnInterrupt(ctx, func() error { return root.ExecuteContext(ctx) })
+	case "serve": // its last checkpoint may take longer, and it kills the servers that do not stop
+		interrupted = nil
+	case "calibrate": // Ctrl-C ends only its watch
+		interrupted = a.Terminated
 	}
-	return root.ExecuteContext(ctx)
+
+	done := make(chan error, 1)
+	go func() { done <- root.ExecuteContext(ctx) }()
+	select {
+	case err := <-done:
+		return err
+	case <-interrupted:
+	}
+
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(grace):
+		return &ExitError{ExitUnknown, fmt.Errorf("interrupted; the work did not stop within %v, so its results are missing", grace)}
+	}
 }
 
 // Interruptible runs work that may be slow to notice cancellation, such as a

@@ -172,7 +172,7 @@ func Execute(ctx context.Context, a *app.App, args []string) int {
 	root.SetArgs(args)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	err := app.ExecuteInterruptibly(ctx, root, args)
+	err := a.ExecuteInterruptibly(ctx, root, args)
 	if failed := stdout.Err(); failed != nil {
 		err = app.Unknown(fmt.Errorf("writing the output: %w", failed), "check where standard output goes")
 	}
