@@ -123,3 +123,13 @@ func TestClaimsCommand(t *testing.T) {
 	_, stderr := expectExit(t, app.ExitUsage, "claims nonsense")
 	require.Contains(t, stderr, "fpw-blow-up")
 }
+
+func TestStudyReplacesNoPlan(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.Mkdir("plans", 0o755))
+	require.NoError(t, os.WriteFile("plans/arm1-seed1.plan", []byte("# my notes\n"), 0o644))
+
+	expectExit(t, app.ExitClean, "study local/tpcb --set keys=1000 --warmup 0s --duration 20ms --seeds 1 --no-alternatives --plans plans")
+	require.Equal(t, "# my notes\n", fileText(t, "plans/arm1-seed1.plan"))
+	require.FileExists(t, "plans/arm1-seed1-2.plan")
+}

@@ -63,7 +63,8 @@ func (r *Result) briefNotes(table compare.Table) []string {
 		_, nearest := r.validation(validated.All())
 		knownError = append(knownError, nearest)
 	}
-	return withoutEmpty(r.evidence(LosesData, RefusesToStart), premises, r.movedAnswers(), r.reservations(), lag, r.safetyConditions(), []string{r.restoreLoss(), r.briefServer(), r.cliffSentence(latencies)},
+	return withoutEmpty(r.evidence(LosesData, RefusesToStart), premises, r.movedAnswers(), r.reservations(), lag, r.safetyConditions(),
+		[]string{r.restoreLoss(), r.uncompared(validated.All()), r.briefServer(), r.cliffSentence(latencies)},
 		[]string{strings.Join(r.advice(), " ")}, untested, []string{r.partialCycles(), r.prototypeAdvice()}, knownError, r.designNotes(r.armsWhere((*Arm).outside)),
 		[]string{r.rangesSentence(), r.failoverSentence(), r.rewindCost(), r.hintBitBurst(), r.distortedImages()})
 }
@@ -98,7 +99,8 @@ func (r *Result) briefTable(width int) compare.Table {
 	}
 
 	const gap = 2
-	verdict := func(a *Arm) string { return a.Verdict.Text }
+	lineBreaks := strings.NewReplacer("; ", ";\n", ", ", ",\n", " and ", "\nand ")
+	verdict := func(a *Arm) string { return lineBreaks.Replace(a.Verdict.Text) }
 	columnWidth := func(header string, cell func(*Arm) string) (widest int) {
 		for _, a := range r.Arms {
 			for line := range strings.SplitSeq(header+"\n"+cell(a), "\n") {

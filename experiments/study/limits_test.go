@@ -54,11 +54,61 @@ func TestPolicySeesTheFullSizeServer(t *testing.T) {
 	assert.InDelta(t, 0.55, mine.Ratio(r.Arms[0], ImageBytes).Median, 0.12)
 	assert.Equal(t, Safe, r.Arms[0].Verdict.Result)
 	assert.Equal(t, RefusesToStart, mine.Verdict.Result)
+	assertReplaysDamage(t, mine)
 	assert.Regexp(t, `16\), for the policy 16 MB during about [1-9]\d* s`, r.testedSizes())
 
 	// The crash trials are too small to reach the limit, so their outcomes would mislead.
 	assert.Zero(t, countUnprotected(mine.trials...))
 	assert.Zero(t, mine.outcomePercent(Repaired).N)
+}
+
+func assertReplaysDamage(t *testing.T, a *Arm) {
+	saved, err := faults.Parse("verdict.plan", a.Verdict.Plan)
+	require.NoError(t, err, a.Verdict)
+	replayed, err := a.run.Scenario.Run(saved, run.Options{})
+	require.NoError(t, err)
+	assert.False(t, replayed.Green())
+}
+
+// Each of these blocks is one of 16 that a simulated page stands for, and the simulation follows at most one of them.
+func TestRareUnprotectedWriteIsTorn(t *testing.T) {
+	for _, block := range []uint32{800, 801} {
+		r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
+			return local.ImagePolicy{OnChange: func(p local.PageState) bool { return p.ID.Block != block && p.LastImage <= p.RedoStart }}
+		}), NoCrashes)
+		assert.Equal(t, RefusesToStart, r.Arms[1].Verdict.Result)
+		assertReplaysDamage(t, r.Arms[1])
+	}
+}
+
+func TestPolicyThatBlocksIsAnError(t *testing.T) {
+	builtIn, err := experiments.Find("local/tpcb")
+	require.NoError(t, err)
+
+	for name, newPolicy := range map[string]func(*scenario.Env, host.Machine) local.ImagePolicy{
+		"OnChange": func(_ *scenario.Env, m host.Machine) local.ImagePolicy {
+			return local.ImagePolicy{OnChange: func(local.PageState) bool { m.Sleep(time.Millisecond); return true }}
+		},
+		"OnWrite": func(_ *scenario.Env, m host.Machine) local.ImagePolicy {
+			return local.ImagePolicy{OnWrite: func(local.PageState) bool { m.NewCond(host.WaitSleep).Wait(); return true }}
+		},
+		"RedoStart": func(_ *scenario.Env, m host.Machine) local.ImagePolicy {
+			return local.ImagePolicy{RedoStart: func(starts []wal.LSN) wal.LSN { m.Sleep(0); return starts[0] }}
+		},
+	} {
+		d := localdesign.WithImagePolicy(localdesign.Design(), newPolicy)
+		d.Name = "mine"
+		mine, err := experiments.Compose(d, builtIn.Workload())
+		require.NoError(t, err)
+
+		_, err = mine.Run(faults.Plan{Scenario: mine.Name, Seed: 1}, run.Options{})
+		assert.ErrorContains(t, err, name+" blocked")
+
+		_, err = Study{Scenario: mine, Seeds: 1, Crashes: NoCrashes, Settings: Settings("keys=100000 clients=2 rate=1000 checkpoint.time=3s")}.
+			run(t.Context(), Options{Workers: 1}, plan.Choices{Scale: 16})
+		assert.ErrorContains(t, err, name+" blocked")
+		assert.ErrorAs(t, err, new(scenario.InputError))
+	}
 }
 
 func TestPolicyWithALimitOfUptime(t *testing.T) {
@@ -81,7 +131,8 @@ func TestPolicyWithALimitOfUptime(t *testing.T) {
 	t.Run("unsafe", func(t *testing.T) {
 		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded && checkpoints <= math.MaxUint16 })
 		assert.Equal(t, RefusesToStart, r.Arms[1].Verdict.Result)
-		assert.Contains(t, r.Arms[1].Verdict.Evidence, "no image after about 2 days of uptime") // checkpoints are 3 s apart
+		assert.Contains(t, r.Arms[1].Verdict.Evidence, "after about 2 days of uptime") // checkpoints are 3 s apart
+		assert.NotEmpty(t, r.Arms[1].Verdict.Plan)
 	})
 
 	t.Run("costly", func(t *testing.T) {

@@ -106,7 +106,7 @@ type Point struct {
 	Metrics map[string]float64 `json:"metrics"`
 	Waits   map[string]float64 `json:"waits"` // average active sessions by wait event
 	Series  []Sample           `json:"series"`
-	Unfired []string           `json:"unfired_faults,omitempty"`
+	Unfired []string           `json:"unfired_faults,omitempty"` // they never acted, or hit nothing
 	// Checkpoints are the times at which checkpoints began, in seconds since the start of the window.
 	Checkpoints []float64 `json:"checkpoint_times_s,omitempty"`
 
@@ -170,8 +170,10 @@ func NewPoint(r *run.Result, extra ...Metric) (Point, error) {
 
 	p := windowPoint(trial, m, extra)
 	addFailoverMetrics(p.Metrics, r)
-	for _, step := range r.Unfired {
-		p.Unfired = append(p.Unfired, plan.FaultText(r.Plan.Steps[step]))
+	for i, step := range r.Plan.Steps {
+		if !r.TookEffect(i) {
+			p.Unfired = append(p.Unfired, plan.FaultText(step))
+		}
 	}
 	p.describePrototype(r)
 	return p, nil

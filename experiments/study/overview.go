@@ -50,6 +50,9 @@ func (a *Arm) riskLevel() report.RiskLevel {
 
 // answer returns the result in one sentence.
 func (r *Result) answer() string {
+	if len(r.Gaps) > 0 {
+		return "The study is inconclusive: " + r.Gaps.Summary() + "."
+	}
 	if r.isUnreliable() {
 		return "This study does not predict your server."
 	}

@@ -117,14 +117,7 @@ func (r *Result) prototypeAdvice() string {
 		return ""
 	}
 
-	var names []string
-	for _, a := range r.Arms {
-		if name := a.run.Scenario.Design().Name; a.outside() && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-
-	text := "Before you trust the design " + strings.Join(names, " or ") +
+	text := "Before you trust the design " + strings.Join(designsOf(r.armsWhere((*Arm).outside)), " or ") +
 		", hunt it with the workloads register and bank."
 	if run := r.Arms[i].run; run.Server.HasOwnDuration() && run.Number("window.settle") == 0 && r.Estimate == nil {
 		text += " With --duration, the study does not check that its figures have settled."

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/study/internal/pilot"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
+	"tornpage/internal/pass"
 	"tornpage/model/estimate"
 )
 
@@ -29,6 +30,8 @@ type Result struct {
 	Baseline *Baseline `json:"baseline,omitempty"` // set if the study has a Server
 	Arms     []*Arm    `json:"arms"`
 	Warnings []string  `json:"warnings"`
+	// Gaps is the evidence that the study lacks. With any, it is inconclusive.
+	Gaps pass.Gaps `json:"inconclusive,omitempty"`
 	// ScaleDependence is set if a scaled-down study gave another answer at a smaller factor.
 	// The effects that moved are in Ranges, and a study with a Server gives no advice.
 	ScaleDependence string `json:"scale_dependence,omitempty"`
@@ -186,8 +189,10 @@ func (r *Result) Failed() bool {
 
 func (r *Result) summarize() {
 	r.Withheld = summarizeArms(r.Arms)
+	r.Gaps = nil
 	for _, a := range r.Arms {
 		a.judge(r.VoidedBy)
+		r.Gaps = append(r.Gaps, a.findGaps()...)
 	}
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
 	r.ScaleDependence = r.findScaleDependence()

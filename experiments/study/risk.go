@@ -34,14 +34,15 @@ const (
 	RuleBroken Outcome = "rule_broken"
 	// RolledBack occurs only with scenario.EpochCommits or asynchronous commits.
 	RolledBack Outcome = "rolled_back" // the newest acknowledged commits were lost, as the design allows
+	Unfinished Outcome = "unfinished"  // the run ended before its checks could decide, and none had failed
 )
 
 var outcomes = []Outcome{Intact, Repaired, Refused, Corrupt}
 
-// outcomes leaves out RuleBroken and RolledBack unless a trial ended that way.
+// outcomes leaves out RuleBroken, RolledBack and Unfinished unless a trial ended that way.
 func (r *Result) outcomes() []Outcome {
 	all := slices.Clip(outcomes)
-	for _, o := range []Outcome{RuleBroken, RolledBack} {
+	for _, o := range []Outcome{RuleBroken, RolledBack, Unfinished} {
 		if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk != nil && a.Risk.Outcomes[o].Count > 0 }) {
 			all = append(all, o)
 		}
@@ -70,10 +71,15 @@ type Trial struct {
 	// UnprotectedWrites counts the page writes that redo could not have repaired if they had torn. It is nil if nothing counted them.
 	// In a measured run of an image policy, they are those of the server that the policy saw.
 	UnprotectedWrites *int `json:"unprotected_page_writes,omitempty"`
+	// A run with such writes is repeated with crashes within them. UnprotectedTears counts
+	// the torn pages that the design survived, and Damage is the repetition that it did not.
+	UnprotectedTears int    `json:"unprotected_pages_torn,omitempty"`
+	Damage           *Trial `json:"damage_after_tear,omitempty"`
 }
 
-func (t Trial) unexplained() bool { return t.Problem != "" && !t.tore() }
-func (t Trial) tore() bool        { return t.TornPages > 0 || t.Tears > 0 }
+func (t Trial) unexplained() bool  { return t.Problem != "" && !t.tore() }
+func (t Trial) isUnfinished() bool { return t.Outcome == Unfinished }
+func (t Trial) tore() bool         { return t.TornPages > 0 || t.Tears > 0 }
 
 // Risk counts the outcomes of an arm's crash trials.
 //
@@ -87,7 +93,7 @@ type Risk struct {
 	PowerCuts int               `json:"power_cuts"`      // one for each trial
 	Kills     int               `json:"kills,omitempty"` // the trials that also had a kill
 	Outcomes  map[Outcome]Share `json:"outcomes"`
-	Failures  []Trial           `json:"failures"` // the trials in which a check failed
+	Failures  []Trial           `json:"failures"` // the trials in which a check failed or could not decide
 	// Tested is false if no trial tore a page or did any harm. The trials then say
 	// nothing about the protection against torn pages.
 	Tested bool `json:"tested"`
@@ -116,7 +122,7 @@ func newRisk(trials []Trial) *Risk {
 	r := &Risk{PowerCuts: len(trials), Outcomes: map[Outcome]Share{}, Failures: []Trial{}}
 	counts := map[Outcome]int{}
 	for _, t := range trials {
-		if counts[t.Outcome]++; t.Problem != "" {
+		if counts[t.Outcome]++; t.Problem != "" || t.isUnfinished() {
 			r.Failures = append(r.Failures, t)
 		}
 		if t.Killed {
@@ -232,8 +238,7 @@ func newTrial(r *run.Result) Trial {
 	case problems[RuleBroken] != "":
 		t.Outcome, t.Problem = RuleBroken, problems[RuleBroken]
 	default:
-		worst := checkers.Worst(r.Verdicts)
-		t.Outcome, t.Problem = Refused, worst.Check+": "+worst.What
+		t.Outcome = Unfinished
 	}
 	return t
 }

@@ -143,7 +143,12 @@ func (q *queue) simulate(ctx context.Context, run plan.Run, seed uint64, windowO
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Point{}, err
 		}
-		return NewPoint(result, q.study.Metrics...)
+		point, err := NewPoint(result, q.study.Metrics...)
+		if err == nil && !windowOnly {
+			whole := inOneWindow(run.Plan, result.Virtual, bench.StatsOf(result.Stats).Measurement.Counters)
+			err = point.tearUnprotected(run.Scenario, whole, q.simulatorOptions(ctx))
+		}
+		return point, err
 	})
 }
 

@@ -37,7 +37,8 @@ func (r *Result) reservations() []string {
 
 func (r *Result) caveats() []string {
 	validation, _ := r.validation(validated.All())
-	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), validation, r.extremeErrors(validated.All()), r.scaling(), r.cyclesSentence(), r.testedSizes()},
+	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), validation, r.extremeErrors(validated.All()),
+		r.uncompared(validated.All()), r.scaling(), r.cyclesSentence(), r.testedSizes()},
 		r.checkpointSentences(), []string{r.cliffSentence(latencyMetrics), r.wideIntervals(), r.prototypeAdvice()})
 }
 

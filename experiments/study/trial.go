@@ -37,19 +37,20 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 		}
 		trial = newTrial(result)
 	}
-	if trial.Problem != "" || !a.overwritesPages() || a.rulesOutTornKills() {
-		return trial, nil
+	if trial.Problem == "" && a.overwritesPages() && !a.rulesOutTornKills() {
+		killed, err := a.killTrial(survey, &aims, run.Options{Context: ctx, Reuse: reuse})
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return Trial{}, fmt.Errorf("crash trial with a kill: %w", err)
+		}
+		if killed.Problem != "" || killed.Outcome == Repaired && trial.Outcome == Intact {
+			trial = killed
+		}
+		trial.Killed = killed.Killed
 	}
 
-	killed, err := a.killTrial(survey, &aims, run.Options{Context: ctx, Reuse: reuse})
-	if err = cmp.Or(ctx.Err(), err); err != nil {
-		return Trial{}, fmt.Errorf("crash trial with a kill: %w", err)
-	}
-	if killed.Problem != "" || killed.Outcome == Repaired && trial.Outcome == Intact {
-		return killed, nil
-	}
-	trial.Killed = killed.Killed
-	return trial, nil
+	plan.Params = faults.WithValues(plan.Params, faults.KV{Key: "horizon", Value: faults.FormatDuration(survey.Virtual)})
+	err = trial.tearUnprotected(a.run.Scenario, plan, run.Options{Context: ctx, Reuse: reuse})
+	return trial, err
 }
 
 // overwritesPages reports whether the arm has data files that are written in place. A user's design is assumed to.

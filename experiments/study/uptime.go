@@ -101,7 +101,10 @@ func (q *queue) measureQuietServer(ctx context.Context, c describe.Config, check
 		if u.WholeCycles && u.Checkpoints > 0 {
 			p.Metrics[imagesPerCheckpoint] = float64(u.Images) / float64(u.Checkpoints)
 		}
-		return p, nil
+		if checkpoints > 0 { // this run repeats the start of the young server
+			err = p.tearUnprotected(c.Scenario, inOneWindow(c.Plan, u.End, u.Counters), q.simulatorOptions(ctx))
+		}
+		return p, err
 	})
 }
 

@@ -74,9 +74,15 @@ func nearest(arms []*Arm, all []validated.Comparison, respects []likeness) (case
 // real server. A scaled-down study begins with those that were scaled down too. An estimate has its own sentence.
 // brief has only the errors.
 func (r *Result) validation(all []validated.Comparison) (text, brief string) {
-	arms := r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 && a.Withheld[Throughput] == "" })
-	if r.Estimate != nil || r.withholds(Throughput) || len(all) == 0 || len(arms) == 0 {
+	arms := r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 && a.Withheld[Throughput] == "" && a.wasCompared(all) })
+	if r.Estimate != nil || r.withholds(Throughput) || len(arms) == 0 {
 		return "", ""
+	}
+
+	designs, title := designsOf(arms), "Validation"
+	all = slices.DeleteFunc(slices.Clone(all), func(c validated.Comparison) bool { return !slices.Contains(designs, c.Design) })
+	if len(designs) < len(designsOf(r.Arms)) {
+		title += " of " + format.List(designs)
 	}
 
 	// The clients of most scaled-down comparisons were paced, so those have no error of throughput.
@@ -84,7 +90,7 @@ func (r *Result) validation(all []validated.Comparison) (text, brief string) {
 	scaled := slices.DeleteFunc(slices.Clone(all), func(c validated.Comparison) bool { return c.Scale <= 1 })
 	decideVolume := slices.DeleteFunc(slices.Clone(likenesses), func(l likeness) bool { return l.name != "workload" && l.name != "storage" })
 
-	text, brief = "Validation: ", "."
+	text, brief = title+": ", "."
 	if cases, _ := nearest(arms, scaled, decideVolume); r.plan.Scale > 1 && len(cases) > 0 && !r.withholds(WALBytes) {
 		errors, source := describeComparisons(cases, "nearest scaled-down setup", func(c validated.Comparison) float64 { return c.WALError })
 		text, brief = text+"WAL was off by "+errors+source+"; ", ", WAL by "+errors+"."
@@ -100,7 +106,30 @@ func (r *Result) validation(all []validated.Comparison) (text, brief string) {
 	if len(differences) > 0 {
 		text += " This study differs in " + format.List(differences) + "."
 	}
-	return text, "Validation on real servers: " + figure + " was off by " + errors + brief
+	return text, title + " on real servers: " + figure + " was off by " + errors + brief
+}
+
+// wasCompared reports whether the arm's design was ever compared with a real server.
+func (a *Arm) wasCompared(all []validated.Comparison) bool {
+	return slices.ContainsFunc(all, func(c validated.Comparison) bool { return c.Design == a.run.Scenario.Design().Name })
+}
+
+// uncompared names the designs for which no error is known, or returns "".
+func (r *Result) uncompared(all []validated.Comparison) string {
+	designs := designsOf(r.armsWhere(func(a *Arm) bool { return !a.wasCompared(all) }))
+	if len(designs) == 0 {
+		return ""
+	}
+	return "Never compared with a real server: " + format.List(designs) + "."
+}
+
+func designsOf(arms []*Arm) (names []string) {
+	for _, a := range arms {
+		if name := a.run.Scenario.Design().Name; !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // describeComparisons returns the range of their errors, and the words that say where those come from.
@@ -138,7 +167,8 @@ func (r *Result) extremeErrors(all []validated.Comparison) string {
 			throughput, p99 = append(throughput, c.ThroughputError), append(p99, c.P99Error)
 		}
 	}
-	if len(p99) == 0 || r.Estimate != nil || r.withholds(Throughput) {
+	isCompared := slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.wasCompared(all) })
+	if len(p99) == 0 || !isCompared || r.Estimate != nil || r.withholds(Throughput) {
 		return ""
 	}
 	return fmt.Sprintf("Errors in all tests: throughput %s, p99 %s.",

@@ -29,6 +29,8 @@ type Verdict struct {
 	Text     string `json:"text"`     // such as "safe in 23 crashes" or "unsafe: loses data"
 	Crashes  int    `json:"crashes"`  // the crash trials, and the power cuts that end the measured runs
 	Evidence string `json:"evidence"` // one line
+	// Lacks names the standard guarantees that the design does not give under the arm's settings, such as "linearizable".
+	Lacks []string `json:"lacks_guarantees,omitempty"`
 	// Plan replays the damage, if a run showed some. PlanFile is for the caller that saves it.
 	Plan     string `json:"plan,omitempty"`
 	PlanFile string `json:"plan_file,omitempty"`
@@ -39,8 +41,10 @@ func (a *Arm) isUnsafe() bool {
 }
 
 // crashes returns every run of the arm that ended with a crash. The crash trials come first, because they replay fastest.
-func (a *Arm) crashes() []Trial {
-	crashes, points := slices.Clone(a.trials), a.Points
+func (a *Arm) crashes() []Trial { return slices.Concat(a.trials, a.measuredCrashes()) }
+
+func (a *Arm) measuredCrashes() (crashes []Trial) {
+	points := a.Points
 	if larger := a.finished(alternatives.HiddenLimits); larger != nil {
 		points = slices.Concat(points, larger.Points)
 	}
@@ -53,7 +57,7 @@ func (a *Arm) crashes() []Trial {
 }
 
 // judge sets the arm's verdict. Damage that a run showed comes first, and then damage that
-// follows from the settings or from a policy's answers, which a few crashes can miss.
+// follows from the settings, which a few crashes can miss.
 func (a *Arm) judge(voidedBy []string) {
 	v := Verdict{Crashes: len(a.crashes())}
 	if v.Result, v.Evidence, v.Plan = a.observedDamage(); v.Result == "" {
@@ -68,6 +72,32 @@ func (a *Arm) judge(voidedBy []string) {
 		a.Verdict.Text = "unsafe: " + a.Verdict.Text
 	} else if v.Result == Safe {
 		a.Verdict.Text = "safe in " + countCrashes(v.Crashes)
+	}
+	a.noteLackingGuarantees()
+}
+
+// anomalies says what clients can see without each of scenario.StandardGuarantees.
+var anomalies = map[scenario.Guarantees]string{
+	scenario.DurableAfterCrash: "lost commits", scenario.DurableAfterFailover: "loss at failover",
+	scenario.Linearizable: "stale reads", scenario.MonotonicReads: "stale reads", scenario.ConsistentPrefix: "long forks",
+}
+
+// noteLackingGuarantees adds to the verdict what the design declares that it does not promise. Crashes cannot show that.
+func (a *Arm) noteLackingGuarantees() {
+	promise, err := a.run.Scenario.Promise(a.trialPlan(1))
+	if err != nil { // as for asynchronous commits, which are unsafe anyway
+		return
+	}
+
+	var allowed []string
+	for _, g := range (scenario.StandardGuarantees &^ promise.Declared).List() {
+		if promise.Inapplicable[g] == "" {
+			a.Verdict.Lacks, allowed = append(a.Verdict.Lacks, g.String()), append(allowed, anomalies[g])
+		}
+	}
+	if len(allowed) > 0 && !a.isUnsafe() {
+		a.Verdict.Text += "; allows " + format.List(slices.Compact(allowed))
+		a.Verdict.Evidence += "; the design does not promise " + format.List(a.Verdict.Lacks)
 	}
 }
 
@@ -107,14 +137,30 @@ func (a *Arm) observedDamage() (result Safety, evidence, plan string) {
 		if !slices.ContainsFunc(harmed, func(t Trial) bool { return !t.TornByKill }) {
 			evidence += ", by a kill during a page write"
 		}
-		return map[Outcome]Safety{Corrupt: LosesData, RolledBack: LosesData, Refused: RefusesToStart, RuleBroken: a.afterTornPage()}[o], evidence, harmed[0].Plan
+		return a.safetyAfter(o), evidence, harmed[0].Plan
 	}
 
-	if quiet := a.quietServer(); quiet.Problem != "" {
+	quiet := a.quietServer()
+	for _, t := range append(crashes, quiet.Trial) {
+		if t.Damage == nil {
+			continue
+		}
+		evidence = "a crash within a page write that had no image " + consequences[t.Damage.Outcome]
+		if t.Damage == quiet.Damage {
+			evidence += ", after " + formatUptime(quiet.Metrics[firstUnprotected]) + " of uptime"
+		}
+		return a.safetyAfter(t.Damage.Outcome), evidence, t.Damage.Plan
+	}
+
+	if quiet.Problem != "" {
 		problem, _, _ := strings.Cut(quiet.Problem, "\n")
 		return RefusesToStart, "a server that ran for long stopped: " + problem, quiet.Plan
 	}
 	return "", "", ""
+}
+
+func (a *Arm) safetyAfter(o Outcome) Safety {
+	return map[Outcome]Safety{Corrupt: LosesData, RolledBack: LosesData, Refused: RefusesToStart, RuleBroken: a.afterTornPage()}[o]
 }
 
 // afterTornPage returns what follows if nothing repairs a torn page.
@@ -127,7 +173,6 @@ func (a *Arm) afterTornPage() Safety {
 
 // predictedDamage returns the damage that no crash happened to do, or nothing.
 func (a *Arm) predictedDamage(voidedBy []string) (result Safety, evidence string) {
-	quiet, unprotected := a.quietServer(), countUnprotected(a.crashes()...)
 	switch {
 	case len(voidedBy) > 0:
 		return LosesData, "the setting " + strings.Join(voidedBy, " and ") + " lets a power cut corrupt this server"
@@ -137,23 +182,10 @@ func (a *Arm) predictedDamage(voidedBy []string) (result Safety, evidence string
 		return LosesData, "a failover loses the commits that the standby has not received"
 	case quorum.CanMissCommits(scenario.NewValues(a.run.Plan, nil)):
 		return LosesData, "read and write quorums need not overlap, so a recovery during an outage can miss commits"
-	case !a.canTearPages() || a.mayHaveWrapper():
-	case a.run.HasPolicy() && unprotected > 0:
-		return a.afterTornPage(), format.Plural(unprotected, "page write") + " had no image to repair a tear"
-	case countUnprotected(quiet.Trial) > 0:
-		return a.afterTornPage(), "page writes have no image after " + formatUptime(quiet.Metrics[firstUnprotected]) + " of uptime"
-	case !a.outside() && a.omitsImages() && a.run.Has(protection.Key):
+	case a.canTearPages() && !a.outside() && a.omitsImages() && a.run.Has(protection.Key):
 		return a.afterTornPage(), "nothing repairs a page that a power cut or a kill tears"
 	}
 	return "", ""
-}
-
-// mayHaveWrapper reports whether a policy always writes pages without an image, and yet survived many torn ones.
-// Something else may then protect them, such as a wrapper of the disk.
-func (a *Arm) mayHaveWrapper() bool {
-	const fewestRepairs = 5
-	isAlwaysUnprotected := !slices.ContainsFunc(a.trials, func(t Trial) bool { return countUnprotected(t) == 0 })
-	return a.run.HasPolicy() && a.Risk != nil && a.Risk.Outcomes[Repaired].Count >= fewestRepairs && isAlwaysUnprotected
 }
 
 // judgeUnharmed says whether the crashes, none of which did damage, have tested the arm.
@@ -161,6 +193,10 @@ func (a *Arm) judgeUnharmed() (result Safety, evidence string) {
 	crashes := a.crashes()
 	correct := "all data was correct after " + countCrashes(len(crashes))
 	switch {
+	case slices.ContainsFunc(crashes, Trial.isUnfinished):
+		return NotTested, "a run did not finish its checks"
+	case a.canTearPages() && a.untornWrites() > 0:
+		return NotTested, format.Plural(a.untornWrites(), "page write") + " had no image, and too few of them could be torn to test that"
 	case a.noTrials != "":
 		return NotTested, "no crash trials ran; a warning says why"
 	case a.Risk == nil:
@@ -169,8 +205,6 @@ func (a *Arm) judgeUnharmed() (result Safety, evidence string) {
 		return Safe, correct
 	case !a.Risk.Tested:
 		return NotTested, correct + ", but no crash trial tore a page"
-	case a.canTearPages() && a.mayHaveWrapper():
-		return NotTested, correct + ", but the policy leaves page writes without an image"
 	}
 
 	torn := slices.DeleteFunc(crashes, func(t Trial) bool { return t.Outcome != Repaired })

@@ -24,6 +24,10 @@ func TestVerdicts(t *testing.T) {
 		{"", []Trial{{Outcome: Refused}}, Corrupt, "unsafe: loses data", "1 of 2 crashes silently"},
 		{"", []Trial{{Outcome: Refused, TornByKill: true}}, Intact, "unsafe: refuses to start", "by a kill"},
 		{"", []Trial{{Outcome: RuleBroken}}, Intact, "unsafe: refuses to start", "broke a storage rule"},
+		{"", []Trial{{Outcome: Repaired, UnprotectedWrites: new(9)}}, Intact, "not tested", "9 page writes had no image"},
+		{"", []Trial{{Outcome: Repaired, UnprotectedWrites: new(9), UnprotectedTears: enoughTears}}, Intact, "safe in 2 crashes", "tore pages"},
+		{"", []Trial{{Outcome: Repaired, UnprotectedWrites: new(9), Damage: &Trial{Outcome: Corrupt}}}, Intact, "unsafe: loses data", "had no image"},
+		{"", []Trial{{Outcome: Repaired}, {Outcome: Unfinished}}, Intact, "not tested", "did not finish"},
 		{"fpw=off", repaired, Intact, "unsafe: refuses to start", "nothing repairs"},
 		{"fpw=off checksums=off", repaired, Intact, "unsafe: loses data", "nothing repairs"},
 		{"fpw=off disk.sector=8KiB kill.torn-writes=off", []Trial{{Outcome: Intact}}, Intact, "not tested", "no crash trial tore"},
@@ -35,6 +39,54 @@ func TestVerdicts(t *testing.T) {
 		r.summarize()
 		assert.Equal(t, c.text, a.Verdict.Text, c)
 		assert.Contains(t, a.Verdict.Evidence, c.evidence, c)
+	}
+}
+
+func TestVerdictNamesLackingGuarantees(t *testing.T) {
+	r := resultWithFigures(t, "design=cache", nil, Vary("cache.mode", "safe", "pgpool"))
+	r.summarize()
+	assert.Equal(t, "safe in 2 crashes", r.Arms[0].Verdict.Text)
+	assert.Equal(t, "safe in 2 crashes; allows stale reads", r.Arms[1].Verdict.Text)
+	assert.Equal(t, []string{"linearizable"}, r.Arms[1].Verdict.Lacks)
+
+	r = resultWithFigures(t, "design=ndb", nil)
+	r.summarize()
+	assert.Contains(t, r.Arms[0].Verdict.Text, "allows lost commits")
+
+	for _, design := range []string{"local", "quorum", "lake", "remote", "doublewrite"} {
+		r = resultWithFigures(t, "design="+design, nil)
+		r.summarize()
+		assert.Empty(t, r.Arms[0].Verdict.Lacks, design)
+	}
+}
+
+func TestStudyWithoutEvidenceIsInconclusive(t *testing.T) {
+	r := summarizeRuns(t, Vary("fill", "80", "90"), []float64{1000, 1000}, []float64{1000, 1000})
+	points := r.Arms[1].Points
+	points[0].Unfired = []string{"at 1s kill db"}
+	r.summarize()
+	assert.Empty(t, r.Gaps, "the fault took effect in the other seed")
+
+	points[1].Unfired = points[0].Unfired
+	r.Arms[0].trials = []Trial{{Seed: 7, Outcome: Unfinished}}
+	r.summarize()
+	require.Len(t, r.Gaps, 2)
+	assert.Contains(t, r.answer(), "inconclusive: fill=80: a run with seed 7 did not finish")
+	assert.Contains(t, r.Gaps[1].Reason, "took no effect in any seed")
+}
+
+func TestOnlyComparedDesignsHaveErrors(t *testing.T) {
+	for designs, want := range map[string]string{"quorum mirrored": "", "local quorum mirrored": "Validation of local"} {
+		r := resultWithFigures(t, "", nil, Vary("design", strings.Fields(designs)...))
+		r.summarize()
+
+		var html strings.Builder
+		require.NoError(t, r.WriteHTML(&html, ""))
+		for _, output := range []string{html.String(), strings.Join(r.Summary, " "), briefText(r)} {
+			assert.Contains(t, output, "Never compared with a real server: quorum and mirrored.")
+			assert.Contains(t, output, want)
+			assert.Equal(t, want != "", strings.Contains(output, "was off by") || strings.Contains(output, "Errors in all tests"))
+		}
 	}
 }
 

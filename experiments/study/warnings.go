@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 	"tornpage/internal/format"
+	"tornpage/internal/pass"
 )
 
 func (r *Result) warn(format string, args ...any) {
@@ -44,6 +45,28 @@ func (r *Result) addWarnings() {
 	}
 }
 
+// findGaps returns what the arm lacks for a pass.
+func (a *Arm) findGaps() (gaps pass.Gaps) {
+	for i, p := range a.Points {
+		var own pass.Gaps
+		for _, fault := range p.Unfired {
+			own = append(own, pass.Gap{Reason: fmt.Sprintf("%s: the fault %q took no effect in any seed", a.Name, fault),
+				Next: "make sure that it begins within --duration, and that it meets a message or a disk call; or remove it"})
+		}
+		if i == 0 {
+			gaps = own
+		}
+		gaps = gaps.Shared(own)
+	}
+
+	crashes := a.crashes()
+	if i := slices.IndexFunc(crashes, Trial.isUnfinished); i >= 0 {
+		gaps = append(gaps, pass.Gap{Reason: fmt.Sprintf("%s: a run with seed %d did not finish its checks", a.Name, crashes[i].Seed),
+			Next: "add --plans DIR, and replay that run's plan to see why"})
+	}
+	return gaps
+}
+
 func (r *Result) warnAboutPoints(a *Arm) {
 	if i := slices.IndexFunc(a.Points, (*Point).unexplained); i >= 0 {
 		r.warn("%s: the run with seed %d failed without a torn page: %s", a.Name, a.Points[i].Seed, a.Points[i].Problem)
@@ -53,7 +76,7 @@ func (r *Result) warnAboutPoints(a *Arm) {
 			r.warn("%s: a wrapper loses %s", a.Name, capability)
 		}
 		for _, fault := range p.Unfired {
-			r.warn("%s: fault %q never fired in at least one run", a.Name, fault)
+			r.warn("%s: fault %q took no effect in at least one run", a.Name, fault)
 		}
 		if p.Metrics[Throughput] == 0 {
 			r.warn("%s: no transaction committed in at least one run", a.Name)

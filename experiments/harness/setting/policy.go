@@ -5,6 +5,7 @@ const (
 	PolicyScaleKey = "policy.scale"
 	PolicyClockKey = "policy.clock-scale"
 	PolicyLSNKey   = "policy.lsn-scale"
+	PolicyCopyKey  = "policy.copy"
 	SkipDamagedKey = "policy.skip-damaged"
 )
 
@@ -12,6 +13,7 @@ const (
 const (
 	UnprotectedWrites = "unprotected_page_writes"     // that redo could not have repaired
 	FirstUnprotected  = UnprotectedWrites + "_from_s" // the time of the first, in seconds of the policy's clock
+	UnprotectedCopy   = UnprotectedWrites + "_copy"   // the value of PolicyCopyKey that simulates the page of the first
 )
 
 // Counters of the images that such a policy has asked for during the window, on pages that stand for several.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
@@ -68,7 +69,7 @@ directory or is "off", and TORNPAGE_LOAD_CACHE_SIZE replaces the limit of 32GiB.
 Ctrl-C prints what has finished, and --resume continues from there.
 
 Exit codes: 0 finished, 1 a check failed in a run without torn pages,
-2 interrupted, 64 refused.`,
+2 interrupted or inconclusive, 64 refused.`,
 		Example: `  tornpage study local/tpcc --vary fpw=on,off --vary checkpoint.time=1s,10s,60s --seeds 5 --html fpw.html
   tornpage study local/tpcb --config cloud-gp3 --vary fpw=on,off
   tornpage study local/tpcb --arm 'stock:' --arm 'lz4: wal_compression=lz4' --arm 'off: fpw=off' --svg fpw.svg
@@ -296,6 +297,8 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	case result.Failed():
 		a.Next("%s --plans plans, then tornpage replay on the failed run's plan", command)
 		return app.Ended(app.ExitViolation)
+	case len(result.Gaps) > 0:
+		return app.Conclude(checkers.Holds, result.Gaps)
 	case replayable != "" && o.html == "":
 		a.Next("tornpage replay %s, or add --verbose", app.QuoteFile(replayable))
 	case o.html != "":
@@ -356,19 +359,21 @@ func (o *studyOptions) saveEvidence(a *app.App, r *study.Result) (first string) 
 
 // writeStudyPlans writes armA-seedS.plan for each point, and armA-crashS.plan for each failed crash
 // trial. Arms are numbered from 1, in the order of the table. An
-// estimate has checkN.plan for each of its checks in place of points.
+// estimate has checkN.plan for each of its checks in place of points. A name that another file has gets a suffix.
 func writeStudyPlans(dir string, r *study.Result) (err error) {
+	save := func(name, plan string) {
+		if err == nil {
+			_, err = outfile.WriteFailure(filepath.Join(dir, name), outfile.Text(plan), nil, nil)
+		}
+	}
+
 	if r.Estimate != nil {
 		for i, c := range r.Estimate.Checks {
-			err = errors.Join(err, app.SavePlan(dir, fmt.Sprintf("check%d", i+1), c.Plan))
+			save(fmt.Sprintf("check%d", i+1), c.Plan)
 		}
 	}
 	for i, arm := range r.Arms {
-		write := func(kind string, t study.Trial) {
-			if err == nil {
-				err = app.SavePlan(dir, fmt.Sprintf("arm%d-%s%d", i+1, kind, t.Seed), t.Plan)
-			}
-		}
+		write := func(kind string, t study.Trial) { save(fmt.Sprintf("arm%d-%s%d", i+1, kind, t.Seed), t.Plan) }
 		for _, p := range arm.Points {
 			if r.Estimate == nil {
 				write("seed", p.Trial)

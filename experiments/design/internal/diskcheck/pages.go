@@ -123,7 +123,7 @@ func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) 
 
 // WatchPageWrites returns a data disk that reports each page write that a crash could tear, with the durable control file.
 // It is for measured runs, which are too large for the other checks.
-func WatchPageWrites(env *scenario.Env, server string, data host.Disk, writing func(control *wal.Control, id page.ID, pageLSN wal.LSN)) host.Disk {
+func WatchPageWrites(env *scenario.Env, server string, data host.Disk, writing func(control *wal.Control, id page.ID, p *page.Page)) host.Disk {
 	var control *wal.Control
 	writtenLSN := map[page.ID]wal.LSN{}
 	canTear := (&checks{env: env}).tearingOf(server, data) == torn
@@ -133,7 +133,7 @@ func WatchPageWrites(env *scenario.Env, server string, data host.Disk, writing f
 			id := page.ID{Rel: rel, Block: uint32(offset / page.Size)}
 			lsn := page.LSNOf(id, (*page.Page)(b))
 			if lsn != writtenLSN[id] || control.Checksums { // otherwise only hint bits can tear
-				writing(control, id, lsn)
+				writing(control, id, (*page.Page)(b))
 			}
 			writtenLSN[id] = lsn
 		} else if strings.HasPrefix(f.Name, controlFile) {

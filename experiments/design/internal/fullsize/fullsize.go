@@ -27,6 +27,7 @@ type Factors struct {
 	factor      int // copies of a page
 	clockFactor time.Duration
 	lsnFactor   wal.LSN
+	firstCopy   uint32 // moves the simulated copy of each page among the others
 }
 
 // ReadFactors reads the settings that a study uses to turn the full-size view on.
@@ -38,7 +39,8 @@ func ReadFactors(v *scenario.Values) Factors {
 	size := field(setting.PolicyScaleKey, "how many times larger than the simulated server is the one that the image policy sees").Int(1, 1, 1<<16)
 	clock := field(setting.PolicyClockKey, "how many times faster the image policy's clock runs; 0: as policy.scale").Int(0, 0, 1<<24)
 	lsn := field(setting.PolicyLSNKey, "how many times larger the image policy's LSNs are; 0: as policy.scale").Int(0, 0, 1<<24)
-	return Factors{int(size), time.Duration(cmp.Or(clock, size)), wal.LSN(cmp.Or(lsn, size))}
+	first := field(setting.PolicyCopyKey, "which of the pages that a simulated page stands for is simulated").Int(0, 0, 1<<16)
+	return Factors{int(size), time.Duration(cmp.Or(clock, size)), wal.LSN(cmp.Or(lsn, size)), uint32(first)}
 }
 
 // View is the full-size server as one policy sees it.
@@ -54,7 +56,7 @@ type View struct {
 
 // newView returns the view for the factor in the run's plan.
 func newView(env *scenario.Env) *View {
-	v := &View{Env: env, simulated: env, Factors: Factors{1, 1, 1}, lastBlock: map[page.Rel]uint32{}}
+	v := &View{Env: env, simulated: env, Factors: Factors{1, 1, 1, 0}, lastBlock: map[page.Rel]uint32{}}
 	if env.Mode == scenario.Measured {
 		v.Factors = ReadFactors(env.Values)
 	}
@@ -94,7 +96,7 @@ func (v *View) isHot(id page.ID) bool {
 // the others differs between pages, so that the simulated pages sample all block numbers.
 func (v *View) copyOf(id page.ID, n int) page.ID {
 	factor := uint32(v.factor)
-	offset := uint32(host.Mix(uint64(id.Rel)<<32|uint64(id.Block))) + uint32(n)
+	offset := uint32(host.Mix(uint64(id.Rel)<<32|uint64(id.Block))) + v.firstCopy + uint32(n)
 	return page.ID{Rel: id.Rel, Block: id.Block*factor + offset%factor}
 }
 

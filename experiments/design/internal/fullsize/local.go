@@ -274,20 +274,24 @@ func (*LocalPolicy) Checkpointed() {}
 // final power cut reads every page at once, which is no part of the load that the study is about.
 func (p *LocalPolicy) DataDisk(disk host.Disk) host.Disk {
 	metrics := p.view.simulated.Metrics
-	return diskcheck.WatchPageWrites(p.view.simulated, p.server, disk, func(control *wal.Control, id page.ID, pageLSN wal.LSN) {
+	return diskcheck.WatchPageWrites(p.view.simulated, p.server, disk, func(control *wal.Control, id page.ID, written *page.Page) {
 		c := p.pages[id]
 		if c == nil || metrics.Ended { // without copies, only recovery has changed it
 			return
 		}
 
-		atWrite := *control
+		atWrite, pageLSN := *control, page.LSNOf(id, written)
 		metrics.Counters[setting.UnprotectedWrites] += 0 // a count of 0 is a result too
 		check := func(n int) {
 			if c.copies[n].images.CanRepair(&atWrite, pageLSN, p.user.SkipDamaged) {
 				return
 			}
+			if n == 0 { // only the simulated copy reaches the disk, where a crash can tear it
+				p.view.simulated.Unprotected(p.server, written)
+			}
 			if metrics.Counters[setting.UnprotectedWrites]++; metrics.Counters[setting.UnprotectedWrites] == 1 {
 				metrics.Counters[setting.FirstUnprotected] = uint64(p.view.now().Seconds())
+				metrics.Counters[setting.UnprotectedCopy] = uint64(n)
 			}
 		}
 
