@@ -28,7 +28,7 @@ func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, opt r
 			// The first write of a page may go to a double-write buffer, so every other attempt skips some writes.
 			for i := range p.Steps {
 				if trigger := &p.Steps[i].Trigger; trigger.Mark == sim.MarkIOUnprotected && attempt%2 == 1 {
-					trigger.Count *= 2 + attempt
+					trigger.Count *= 2 + attempt/2
 				}
 			}
 
