@@ -53,8 +53,11 @@
 //	    its branch point.
 //	L12 With an image threshold of K, a read replays fewer than 2K deltas.
 //	L13 A shard receives the records that change its pages or no page, and shard 0 also
-//	    transaction ends. Of any other record it gets only a stub, with the pages that the
-//	    record initializes and, for shard 0, its transaction. An empty stub is left out.
+//	    the ends of transactions with subtransactions. Of any other record it gets only a stub,
+//	    with the pages that the record initializes and, for shard 0, its transaction and
+//	    whether that ends. An empty stub is left out.
+//	    A heap record does not go to the shard of its visibility map page for that page's
+//	    sake. The stub has a note of the blocks and bits to clear, like Neon's ClearVmBits.
 //
 // # Memory
 //
@@ -92,6 +95,13 @@
 //   - Every shard tracks the sizes of all relations, where in Neon only shard 0 does. A
 //     shard needs them to hide its pages after a truncation.
 //   - A safekeeper decodes the WAL anew for each shard. A single shard gets it undecoded.
+//   - Shards receive less than Neon's do before compression, in three ways. Neon tells shard 0
+//     the key and LSN of every block of other shards, where a stub names only initialized pages.
+//     Neon sends a copy of a record for each of its blocks, and expands a record that is only an
+//     image to 8 KiB, where a shard here gets the record once, as it is. Neon sends commits and
+//     most other metadata to every shard, where a commit goes only to the shard of its status page,
+//     and as a stub to shard 0.
+//   - A shard that gets a heap record anyway files it, and not a note, under the visibility map's page.
 //   - Redo runs inside the pageserver. Long chains cost less than with a separate redo
 //     process.
 //   - An image layer covers a shard's whole timeline. It waits until the deltas above the

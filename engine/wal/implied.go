@@ -67,7 +67,7 @@ func (r *Record) implied(dst []PageRef) []PageRef {
 	case r.Rmgr == RmgrHeap:
 		cleared, n := r.cleared()
 		for i, c := range cleared[:n] {
-			id := page.VMID(c.heap.Rel, c.heap.Block)
+			id := c.MapPage()
 			if i == 0 || id != dst[len(dst)-1].ID {
 				dst = append(dst, PageRef{ID: id, Block: ImpliedBlock - i})
 			}
@@ -98,17 +98,37 @@ func (r *Record) impliedStatus(dst []PageRef) []PageRef {
 	return dst
 }
 
-// clearedBits are bits of the visibility map that a heap record clears.
-type clearedBits struct {
-	heap page.ID
-	bits uint8
+// ClearedBits are bits of the visibility map that a heap record clears.
+type ClearedBits struct {
+	Heap page.ID
+	Bits uint8
+}
+
+// MapPage returns the page of the visibility map that has the bits.
+func (c ClearedBits) MapPage() page.ID { return page.VMID(c.Heap.Rel, c.Heap.Block) }
+
+// Apply clears the bits if p, whose ID is id, is their map page. end is the end of the heap record.
+func (c ClearedBits) Apply(id page.ID, p *page.Page, end LSN) {
+	if c.MapPage() == id {
+		page.VMSet(p, c.Heap.Block, page.VMGet(p, c.Heap.Block)&^c.Bits)
+		stamp(id, p, end)
+	}
+}
+
+// ClearedBits returns the bits of the visibility map that r clears: of no block, of one, or of two by an update.
+func (r *Record) ClearedBits() []ClearedBits {
+	if r.Rmgr != RmgrHeap {
+		return nil
+	}
+	cleared, n := r.cleared()
+	return cleared[:n]
 }
 
 // cleared says which bits r clears: of one block, or of two by an update.
-func (r *Record) cleared() (out [2]clearedBits, n int) {
+func (r *Record) cleared() (out [2]ClearedBits, n int) {
 	add := func(slot uint8, bits uint8) {
 		if i := r.Block(slot); i >= 0 && r.Blocks[i].Fork == forkMain {
-			out[n] = clearedBits{r.Blocks[i].ID, bits}
+			out[n] = ClearedBits{r.Blocks[i].ID, bits}
 			n++
 		}
 	}
@@ -182,9 +202,7 @@ func applyImplied(r *Record, block int, p *page.Page) error {
 	default:
 		cleared, n := r.cleared()
 		for _, c := range cleared[:n] {
-			if page.VMID(c.heap.Rel, c.heap.Block) == id {
-				page.VMSet(p, c.heap.Block, page.VMGet(p, c.heap.Block)&^c.bits)
-			}
+			c.Apply(id, p, r.End)
 		}
 	}
 	stamp(id, p, r.End)

@@ -132,6 +132,21 @@ func (c *Codec) U64(v *uint64) {
 	}
 }
 
+// Varint codes a 32-bit integer in one byte for every seven bits that it needs.
+func (c *Codec) Varint(v *uint32) {
+	if !c.decoding {
+		c.buf = binary.AppendUvarint(c.buf, uint64(*v))
+		return
+	}
+
+	value, n := binary.Uvarint(c.Unread())
+	if n <= 0 || value > math.MaxUint32 || n > 1 && c.buf[c.offset+n-1] == 0 { // a last byte of 0 would be padding
+		c.Fail("malformed varint")
+		return
+	}
+	*v, c.offset = uint32(value), c.offset+n
+}
+
 // LSN codes a log position.
 func (c *Codec) LSN(v *page.LSN) { c.U64((*uint64)(v)) }
 
@@ -213,6 +228,17 @@ func (c *Codec) Rest(v *[]byte) {
 func Slice[S ~[]T, T any](c *Codec, v *S, minSize int) int {
 	n := uint32(len(*v))
 	c.U32(&n)
+	return resize(c, v, n, minSize)
+}
+
+// ShortSlice is like Slice, but codes the length as a varint. Each element must take at least a byte.
+func ShortSlice[S ~[]T, T any](c *Codec, v *S) int {
+	n := uint32(len(*v))
+	c.Varint(&n)
+	return resize(c, v, n, 1)
+}
+
+func resize[S ~[]T, T any](c *Codec, v *S, n uint32, minSize int) int {
 	if c.decoding {
 		if left := len(c.buf) - c.offset; c.err != nil || uint64(n)*uint64(minSize) > uint64(left) {
 			c.Fail("%d elements in %d bytes", n, left)

@@ -120,7 +120,7 @@ func (c *checker) safekeeperRequest(node string, f lake.Frame) func(reply []byte
 	}
 	if req := new(lake.ReadShardWALRequest); lake.DecodeAs(f, req) {
 		return func(b []byte) {
-			if reply := new(lake.ShardWAL); lake.Decode(b, reply) && reply.End != req.From {
+			if reply := (&lake.ShardWAL{From: req.From}); lake.Decode(b, reply) && reply.End != req.From {
 				c.shardWALRead(node, req, reply)
 			}
 		}

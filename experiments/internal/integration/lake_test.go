@@ -69,17 +69,14 @@ func BenchmarkLakeCommit(b *testing.B) {
 func TestShardsShareTheWAL(t *testing.T) {
 	const tpcc = "tpcc tpcc.warehouses=2 tpcc.customers=100 tpcc.items=3000 warmup=50ms"
 	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
-	for _, c := range []struct {
-		workload, fpw string
-		most          float64
-	}{
-		{"tpcb keys=20000 warmup=50ms", "on", 1.5},
-		{"tpcb keys=20000 warmup=1s", "off", 1.5},
-		{tpcc, "on", 1.5},
-		{tpcc, "off", 1.5},
+	for _, c := range []struct{ workload, fpw string }{
+		{"tpcb keys=20000 warmup=50ms", "on"},
+		{"tpcb keys=20000 warmup=1s", "off"},
+		{tpcc, "on"},
+		{tpcc, "off"},
 
-		// Right after a vacuum, most updates also change the visibility map, and so go to two shards.
-		{"tpcb keys=20000 warmup=50ms", "off", 2},
+		// Right after a vacuum, most updates also change the visibility map, whose shard then gets a note.
+		{"tpcb keys=20000 warmup=50ms", "off"},
 	} {
 		_, plan := parsePlan(t, "scenario lake/"+c.workload+" measure=on duration=150ms\nseed 1\n"+
 			"config lake.shards=4 lake.probe=0 fpw="+c.fpw+"\n")
@@ -94,6 +91,6 @@ func TestShardsShareTheWAL(t *testing.T) {
 		share := float64(received) / float64(m.WALBytes)
 		t.Logf("%s fpw=%s: four shards received %.2f times the WAL", c.workload, c.fpw, share)
 		require.Greater(t, share, 0.9)
-		require.LessOrEqual(t, share, c.most)
+		require.LessOrEqual(t, share, 1.3)
 	}
 }

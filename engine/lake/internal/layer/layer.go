@@ -35,7 +35,7 @@ type VersionKind uint8
 
 // The kinds of version.
 const (
-	Delta     VersionKind = iota // a WAL record that changes the previous version
+	Delta     VersionKind = iota // a WAL record that changes the previous version, or a note (see PackNote)
 	Init                         // a WAL record that creates the page or has its full-page image
 	Image                        // a materialized page (see PackImage) or number
 	Tombstone                    // the page was truncated away

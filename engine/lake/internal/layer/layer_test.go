@@ -106,3 +106,22 @@ func FuzzLayer(f *testing.F) {
 		require.True(t, want == got)
 	})
 }
+
+func TestNoteClearsOnlyTheBitsOfItsPage(t *testing.T) {
+	id := page.VMID(7, 0)
+	var before, after page.Page
+	page.InitVM(&before)
+	for block := range uint32(3) {
+		page.VMSet(&before, block, page.VMAllVisible)
+	}
+
+	note := PackNote([]wal.ClearedBits{
+		{Heap: page.ID{Rel: 7, Block: 1}, Bits: page.VMAllVisible},
+		{Heap: page.ID{Rel: 7, Block: page.VMBlocks + 2}, Bits: page.VMAllVisible},
+	})
+	_, err := NewReplayer().Reconstruct(Chain{{64, Delta, note}, {8, Image, PackImage(&before)}}, id, &after)
+	require.NoError(t, err)
+
+	require.Equal(t, []uint8{1, 0, 1}, []uint8{page.VMGet(&after, 0), page.VMGet(&after, 1), page.VMGet(&after, 2)})
+	require.EqualValues(t, 64, page.LSNOf(id, &after))
+}

@@ -37,6 +37,30 @@ func unpackImage(b []byte, p *page.Page) error {
 	return nil
 }
 
+// noteEntrySize is the size of a heap block's number and its cleared bits.
+const noteEntrySize = 5
+
+// PackNote returns the data of a delta that only clears bits of a visibility map. A note has at
+// most two entries, so it is shorter than any WAL record, and is recognized by that.
+func PackNote(cleared []wal.ClearedBits) (note []byte) {
+	for _, c := range cleared {
+		note = append(binary.LittleEndian.AppendUint32(note, c.Heap.Block), c.Bits)
+	}
+	return note
+}
+
+func replayNote(v Version, id page.ID, p *page.Page) error {
+	if !id.Rel.IsVM() || len(v.Data) == 0 || len(v.Data)%noteEntrySize != 0 {
+		return fmt.Errorf("a delta of %d bytes is neither a WAL record nor a note for a visibility map", len(v.Data))
+	}
+
+	for entry := range slices.Chunk(v.Data, noteEntrySize) {
+		heap := page.ID{Rel: id.Rel.Main(), Block: binary.LittleEndian.Uint32(entry)}
+		wal.ClearedBits{Heap: heap, Bits: entry[noteEntrySize-1]}.Apply(id, p, v.LSN)
+	}
+	return nil
+}
+
 // Number returns the version of a size or XID key that holds n.
 func Number(lsn wal.LSN, n uint32) Version {
 	return Version{lsn, Image, binary.LittleEndian.AppendUint32(nil, n)}
@@ -70,6 +94,8 @@ func (r *Replayer) Reconstruct(c Chain, id page.ID, p *page.Page) (exists bool, 
 			err = unpackImage(v.Data, p)
 		case v.Kind == Delta && !exists:
 			err = fmt.Errorf("a delta has no base image")
+		case v.Kind == Delta && len(v.Data) < wal.RecordHeader:
+			err = replayNote(v, id, p)
 		default:
 			err = r.replay(v, id, p)
 		}

@@ -144,22 +144,21 @@ func (t *timeline) ingestBatch(batch *proto.ShardWAL) error {
 	return nil
 }
 
-// ingestStub applies what a record of other shards says of relation sizes and transactions.
+// ingestStub applies what a record of other shards says of relation sizes, visibility maps and transactions.
 func (t *timeline) ingestStub(stub *proto.WALPart) error {
-	t.pages = t.pages[:0]
-	for _, id := range stub.Pages {
-		t.pages = append(t.pages, wal.PageRef{ID: id, Init: true})
-	}
+	t.pages = stub.StubPages(t.pages[:0])
+	t.record.Rmgr, t.record.Info = wal.RmgrHeap, stub.HeapOp // all that an image policy is told of the record
 	if err := t.prepare(); err != nil {
 		return err
 	}
 
-	for _, id := range stub.Pages {
-		t.extendTo(id, stub.End)
-	}
+	t.applyPages(stub.End, layer.PackNote(stub.Cleared)) // of its pages, this shard owns only those of the note
 	if stub.XID != 0 {
 		nextXID := t.running.Next
 		t.running.Began(stub.XID)
+		if stub.Ends {
+			t.running.Ended(stub.XID)
+		}
 		t.storeNextXID(nextXID, stub.End)
 	}
 
@@ -225,7 +224,7 @@ func (t *timeline) prepare() error {
 	return nil
 }
 
-// applyPages files a record under each page of this shard that it changes. Every
+// applyPages files a record or a note under each page of this shard that it changes. Every
 // shard tracks all relation sizes.
 func (t *timeline) applyPages(lsn wal.LSN, record []byte) {
 	for _, ref := range t.pages {

@@ -35,27 +35,23 @@ func (t *timeline) prefetch(batch *proto.ShardWAL) {
 // keysToLoad returns the keys of the relation sizes and delta counters that
 // prepare will have to load for a part, with duplicates.
 func (t *timeline) keysToLoad(part *proto.WALPart) (keys []layer.Key) {
-	for _, id := range part.Pages {
-		if _, loaded := t.sizes[id.Rel]; !loaded {
-			keys = append(keys, layer.SizeKey(id.Rel))
-		}
-	}
-
+	t.pages = part.StubPages(t.pages[:0])
 	records := part.Records
 	for rec, lsn := &t.record, part.Start(); len(records) > 0; lsn = rec.End {
 		var err error
 		if records, err = proto.DecodeRecord(rec, records, lsn); err != nil {
 			break
 		}
-		t.pages = rec.Pages(t.pages[:0])
-		for _, ref := range t.pages {
-			if _, loaded := t.sizes[ref.ID.Rel]; !loaded {
-				keys = append(keys, layer.SizeKey(ref.ID.Rel))
-			}
-			counted := t.buildsImages() && !ref.Init && t.shard.owns(ref.ID)
-			if key := layer.PageKey(ref.ID); counted && t.pushdown.counters[key] == nil {
-				keys = append(keys, key)
-			}
+		t.pages = rec.Pages(t.pages)
+	}
+
+	for _, ref := range t.pages {
+		if _, loaded := t.sizes[ref.ID.Rel]; !loaded {
+			keys = append(keys, layer.SizeKey(ref.ID.Rel))
+		}
+		counted := t.buildsImages() && !ref.Init && t.shard.owns(ref.ID)
+		if key := layer.PageKey(ref.ID); counted && t.pushdown.counters[key] == nil {
+			keys = append(keys, key)
 		}
 	}
 	return keys

@@ -127,7 +127,7 @@ func (c *Client) dial(l *link) {
 		}
 		l.conn, l.queued = conn, nil
 		conn.OnRecv(func(frame []byte, err error) {
-			if err != nil || len(frame) < headerSize {
+			if err != nil || len(frame) < minHeaderSize {
 				c.fail(l, host.ErrBroken)
 				return
 			}

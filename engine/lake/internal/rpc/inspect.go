@@ -10,7 +10,7 @@ type Frame struct {
 
 // SplitFrame splits the bytes of a frame, whose Body points into them.
 func SplitFrame(b []byte) Frame {
-	if len(b) < headerSize {
+	if len(b) < minHeaderSize {
 		return Frame{}
 	}
 	tag, id, body := splitFrame(b)

@@ -79,14 +79,16 @@ func (e *remoteError) Error() string      { return e.text }
 func (e *remoteError) Unwrap() error      { return e.code }
 func (e *remoteError) Kinds() errkind.Set { return e.kinds }
 
-const headerSize = 9
+// minHeaderSize is that of a tag and the shortest call ID, which is a varint.
+const minHeaderSize = 2
 
 func appendHeader(dst []byte, tag uint8, id uint64) []byte {
-	return binary.LittleEndian.AppendUint64(append(dst, tag), id)
+	return binary.AppendUvarint(append(dst, tag), id)
 }
 
 func splitFrame(frame []byte) (tag uint8, id uint64, body []byte) {
-	return frame[0], binary.LittleEndian.Uint64(frame[1:]), frame[headerSize:]
+	id, n := binary.Uvarint(frame[1:]) // a malformed ID gives 0, which no call has
+	return frame[0], id, frame[1+max(n, 0):]
 }
 
 // Server dispatches the requests that arrive on a port.
@@ -102,7 +104,7 @@ func Listen(m host.Machine, port host.Port) *Server {
 	s := &Server{m: m, handlers: map[Method]func([]byte, Responder){}}
 	m.Listen(port, func(conn host.Conn) {
 		conn.OnRecv(func(frame []byte, err error) {
-			if err != nil || len(frame) < headerSize || s.handlers[Method(frame[0])] == nil {
+			if err != nil || len(frame) < minHeaderSize || s.handlers[Method(frame[0])] == nil {
 				conn.Close()
 				return
 			}

@@ -6,6 +6,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/lake/internal/rpc"
+	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
 
@@ -25,7 +26,7 @@ type shardFilter struct {
 func (s *server) filter(req *proto.ReadShardWAL, records []byte) (*proto.ShardWAL, error) {
 	s.m.Charge(host.WorkRecordBytes, (len(records)+63)/64)
 	f := shardFilter{ReadShardWAL: req}
-	f.reply.End = req.From + wal.LSN(len(records))
+	f.reply.From, f.reply.End = req.From, req.From+wal.LSN(len(records))
 
 	rec := &s.record
 	for lsn := req.From; lsn < f.reply.End; lsn = rec.End {
@@ -58,11 +59,21 @@ func (s *server) filter(req *proto.ReadShardWAL, records []byte) (*proto.ShardWA
 // are rare, and include truncations and checkpoints, so every shard gets them.
 func (f *shardFilter) needsWhole(rec *wal.Record, pages []wal.PageRef) bool {
 	for _, ref := range pages {
-		if proto.ShardOf(ref.ID, f.Shards, f.StripePages) == f.Shard {
+		getsNote := ref.Implied() && ref.ID.Rel.IsVM()
+		if !getsNote && f.owns(ref.ID) {
 			return true
 		}
 	}
-	return len(pages) == 0 || f.Shard == proto.TransactionShard && rec.IsXactEnd()
+
+	if f.Shard == proto.TransactionShard && rec.IsXactEnd() { // a stub cannot name subtransactions
+		end, err := rec.Xact()
+		return err != nil || end.Subs.Len() > 0 || len(pages) == 0
+	}
+	return len(pages) == 0
+}
+
+func (f *shardFilter) owns(id page.ID) bool {
+	return proto.ShardOf(id, f.Shards, f.StripePages) == f.Shard
 }
 
 // addWhole adds a record of the batch to the reply. It extends the last run if that ends where the record begins.
@@ -77,8 +88,9 @@ func (f *shardFilter) addWhole(rec *wal.Record, batch []byte) {
 // addStub adds what the shard must know of another shard's record, if there is anything.
 func (f *shardFilter) addStub(rec *wal.Record, pages []wal.PageRef) {
 	stub := proto.WALPart{End: rec.End}
-	if _, known := slices.BinarySearch(f.running.XIDs, rec.XID); !known && f.Shard == proto.TransactionShard {
-		stub.XID = rec.XID
+	_, known := slices.BinarySearch(f.running.XIDs, rec.XID)
+	if f.Shard == proto.TransactionShard && (!known || rec.IsXactEnd()) {
+		stub.XID, stub.Ends = rec.XID, rec.IsXactEnd()
 	}
 
 	// A page's first record initializes it, so no other record can extend a relation.
@@ -88,7 +100,13 @@ func (f *shardFilter) addStub(rec *wal.Record, pages []wal.PageRef) {
 		}
 	}
 
-	if stub.XID != 0 || len(stub.Pages) > 0 {
+	for _, cleared := range rec.ClearedBits() {
+		if f.owns(cleared.MapPage()) {
+			stub.Cleared, stub.HeapOp = append(stub.Cleared, cleared), rec.Info&wal.HeapOpMask
+		}
+	}
+
+	if stub.XID != 0 || len(stub.Pages) > 0 || len(stub.Cleared) > 0 {
 		f.reply.Parts = append(f.reply.Parts, stub)
 	}
 }

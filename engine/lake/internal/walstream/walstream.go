@@ -41,7 +41,7 @@ func (r *Reader) ReadShard(cluster *proto.ClusterMap, shard uint32, id proto.Tim
 	}
 
 	req := proto.ReadShardWAL{ReadWAL: proto.ReadWAL{Timeline: id, From: from}, Shard: shard, Shards: shards, StripePages: cluster.StripePages}
-	var reply proto.ShardWAL
+	reply := proto.ShardWAL{From: from}
 	if err := r.call(t, &req, &reply); err != nil || reply.End == from {
 		r.Turn++
 		return proto.ShardWAL{End: from}, err
