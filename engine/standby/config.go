@@ -1,12 +1,16 @@
 package standby
 
 import (
+	"cmp"
 	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/engine/wal"
 )
+
+// DefaultPort is the default of Config.Port.
+const DefaultPort host.Port = 26
 
 // Config is every size, name and interval, for the writer and its standbys. A zero
 // means the default named at the field.
@@ -16,7 +20,7 @@ type Config struct {
 	// Standbys are the processes that may follow a writer. Log is kept for each of
 	// them, up to Local.HeldLog.
 	Standbys []string
-	// Port is where the writer listens to them. Default 26.
+	// Port is where the writer listens to them. Default DefaultPort.
 	Port host.Port
 
 	// Local is the storage of either side. SegmentSize and Checksums must be equal.
@@ -56,9 +60,9 @@ type Config struct {
 	Retry time.Duration
 	// Heartbeat is how often a standby asks whether the writer is there. Default 50 ms.
 	Heartbeat time.Duration
-	// Silence is how long a side hears nothing before it gives a connection up.
-	// Default four heartbeats: three may be lost or late.
-	Silence time.Duration
+	// ReceiverTimeout and SenderTimeout are how long the standby and the writer keep a silent connection
+	// (wal_receiver_timeout, wal_sender_timeout). Default four heartbeats: three may be lost or late.
+	ReceiverTimeout, SenderTimeout time.Duration
 
 	// Synced, if set, is told of each new point of the log that survives what the
 	// configuration promises, before anybody else is: by the writer, or with
@@ -77,7 +81,7 @@ type Stats struct {
 
 func (c Config) withDefaults() Config {
 	if c.Port == 0 {
-		c.Port = 26
+		c.Port = DefaultPort
 	}
 	if c.Local.SegmentSize == 0 {
 		c.Local.SegmentSize = wal.DefaultSegment
@@ -97,9 +101,8 @@ func (c Config) withDefaults() Config {
 	if c.Heartbeat <= 0 {
 		c.Heartbeat = 50 * time.Millisecond
 	}
-	if c.Silence <= 0 {
-		c.Silence = 4 * c.Heartbeat
-	}
+	c.ReceiverTimeout = cmp.Or(c.ReceiverTimeout, 4*c.Heartbeat)
+	c.SenderTimeout = cmp.Or(c.SenderTimeout, 4*c.Heartbeat)
 	if c.Stats == nil {
 		c.Stats = &Stats{}
 	}

@@ -119,9 +119,10 @@ type link struct {
 
 // begin starts to receive. asks: this side dialled.
 func (l *link) begin(cfg *Config, asks bool) {
-	l.Name, l.Heartbeat, l.Silence = "standby", cfg.Heartbeat, cfg.Silence
+	l.Name, l.Heartbeat, l.Silence = "standby", cfg.Heartbeat, cfg.SenderTimeout
 	l.Take = l.receive
 	if asks {
+		l.Silence = cfg.ReceiverTimeout
 		l.Ping = func() { l.send(&message{kind: msgPing}) }
 	}
 	l.Begin()

@@ -57,6 +57,9 @@ func (f *Follower) awaitRetry() {
 	f.nextRetry = f.m.Now() + f.cfg.Retry
 }
 
+// promptReport is how long the first report on a connection may be left to the heartbeat.
+const promptReport = 100 * time.Millisecond
+
 // follow goes on from where the log here ends, until the line does.
 func (f *Follower) follow(l *line) error {
 	end := f.copy.End()
@@ -84,6 +87,9 @@ func (f *Follower) follow(l *line) error {
 		switch m.kind {
 		case msgStarted:
 			err = f.started(&m)
+			if f.fine && f.cfg.Heartbeat > promptReport { // commits may wait for WAL whose report was lost
+				f.report(l)
+			}
 		case msgRefused:
 			return f.refused(&m)
 		case msgLog:

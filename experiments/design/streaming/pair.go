@@ -79,6 +79,7 @@ func (p *pair) Find(r cluster.Role) (string, error) {
 // boot runs either server. A restarted writer may find that its synchronous
 // standby was promoted, and then follows it.
 func (p *pair) boot(m host.Machine) {
+	m = withPatientTCP(p.env, m)
 	p.noteBoot(m.Name())
 	p.rebuildIfNeeded(m)
 	p.watchDisks(m)

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -70,4 +71,16 @@ func TestStandbyPacesItsRetries(t *testing.T) {
 	followed := times["standby.followed"]
 	require.Greater(t, len(followed), 1)
 	require.Greater(t, followed[1], 5*time.Second)
+}
+
+// PostgreSQL keeps a silent replication connection for 60 s, so a partition costs only its own length.
+func TestStandbyOutlastsShortPartition(t *testing.T) {
+	for config, connections := range map[string]uint64{"": 2, "standby.receiver-timeout=500ms": 3, "standby.sender-timeout=500ms": 3} {
+		plan := planOf(t, "scenario streaming/tpcb keys=2000 clients=4 rate=50 measure=on duration=4s\n"+
+			"config standby.retry=1ms "+config+"\nat 1s for 1s cut db <-> db2")
+		r := runGreen(t, plan, run.Options{})
+
+		require.Equal(t, connections, r.Marks["standby.followed"], config) // one follows the final power cut
+		require.Greater(t, int(bench.StatsOf(r.Stats).Measurement.Commits), 150, "%q: commits did not resume", config)
+	}
 }

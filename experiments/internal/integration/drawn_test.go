@@ -16,14 +16,15 @@ import (
 )
 
 const (
-	losesData     = "it gives up durability, so a correct engine fails the checks"
-	selectsMode   = "it selects another kind of run"
-	namesFile     = "it names the user's file"
-	statesStorage = "a drawn value would hide what the user's storage can do to a page; TestProtections hunts each"
-	sizesRing     = "it matters only with a double-write buffer, and the design doublewrite draws it"
-	setsSpeed     = "it describes a user's hardware; the faults of hunts vary the speed"
-	delaysFlush   = "it only delays a WAL flush, as a slow disk does"
-	refusesLoad   = "a low limit refuses the workload's schema or rows for good, and a high one changes nothing"
+	losesData      = "it gives up durability, so a correct engine fails the checks"
+	selectsMode    = "it selects another kind of run"
+	namesFile      = "it names the user's file"
+	statesStorage  = "a drawn value would hide what the user's storage can do to a page; TestProtections hunts each"
+	sizesRing      = "it matters only with a double-write buffer, and the design doublewrite draws it"
+	followsNetwork = "its default in test runs is already as short as the drawn network allows"
+	setsSpeed      = "it describes a user's hardware; the faults of hunts vary the speed"
+	delaysFlush    = "it only delays a WAL flush, as a slow disk does"
+	refusesLoad    = "a low limit refuses the workload's schema or rows for good, and a high one changes nothing"
 )
 
 // neverDrawn gives the reason for each setting that hunts leave at its default, and for each value that they leave out.
@@ -51,6 +52,8 @@ var neverDrawn = map[string]string{
 
 	"demand":          "it asks for guarantees that a correct design does not give",
 	"standby.rebuild": "off leaves a standby that has lost a disk or fallen behind wal.held stranded, so a correct engine fails catch-up",
+
+	"standby.status-interval": followsNetwork, "standby.receiver-timeout": followsNetwork, "standby.sender-timeout": followsNetwork,
 
 	"restart.stop-loop": "it only ends a failed run earlier; the crash trials of studies set it",
 

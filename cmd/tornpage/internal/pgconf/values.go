@@ -49,9 +49,12 @@ var valueReaders = map[string]valueReader{
 	"checkpoint_timeout": integer(timeUnits, "s", 30),
 	"wal_writer_delay":   integer(timeUnits, "ms", 1),
 
-	"max_standby_streaming_delay": integer(timeUnits, "ms", -1),
-	"recovery_min_apply_delay":    integer(timeUnits, "ms", 0),
-	"wal_retrieve_retry_interval": integer(timeUnits, "ms", 1),
+	"max_standby_streaming_delay":  integer(timeUnits, "ms", -1),
+	"recovery_min_apply_delay":     integer(timeUnits, "ms", 0),
+	"wal_receiver_status_interval": integer(timeUnits, "s", 0),
+	"wal_receiver_timeout":         integer(timeUnits, "ms", 0),
+	"wal_sender_timeout":           integer(timeUnits, "ms", 0),
+	"wal_retrieve_retry_interval":  integer(timeUnits, "ms", 1),
 
 	"autovacuum_vacuum_cost_limit":       integer(nil, "", -1),
 	"autovacuum_vacuum_insert_threshold": integer(nil, "", -1),
