@@ -8,7 +8,7 @@ import (
 // It is not a fault, so every budget allows it.
 type Switchover struct{ Host string }
 
-var errNoSwitchover = errors.New("this design has no switchover; use failover, or mirrored with mirrored.failover=on")
+var errNoSwitchover = errors.New("this design has no switchover; use failover, or mirrored with its default mirrored.failover=on")
 
 var switchoverDescriptor = &descriptor[Switchover]{
 	verb:     "switchover",

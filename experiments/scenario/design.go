@@ -103,6 +103,9 @@ func (l WaitLabels) Label(name string) string { return cmp.Or(l[name], name) }
 type Note struct {
 	Metric string // the note appears only if the study has this metric; empty: always
 	Text   string
+
+	// OnFailover shows the note only if a writer opened again during the window, and then also in the short output.
+	OnFailover bool
 }
 
 // Faults is what seeds draw for a design.

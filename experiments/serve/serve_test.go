@@ -90,8 +90,14 @@ func TestEveryDesignKeepsItsData(t *testing.T) {
 
 func TestAddressSurvivesFailover(t *testing.T) {
 	testtier.FullOnly(t)
+	for _, design := range []string{"failover", "mirrored"} {
+		t.Run(design, func(t *testing.T) { testFailover(t, design) })
+	}
+}
+
+func testFailover(t *testing.T, design string) {
 	t.Parallel()
-	s := startServer(t, Options{Design: "failover"})
+	s := startServer(t, Options{Design: design})
 	old := connect(t, s.url)
 	mustExec(t, old, "CREATE TABLE t (n int); INSERT INTO t VALUES (1)")
 	require.NoError(t, syscall.Kill(s.pids["db"], syscall.SIGSTOP))
@@ -100,6 +106,9 @@ func TestAddressSurvivesFailover(t *testing.T) {
 	require.NoError(t, syscall.Kill(s.pids["db"], syscall.SIGCONT))
 	_, err := old.Exec(testContext(t), "SELECT n FROM t")
 	require.Error(t, err, "the old writer must not answer")
+	if design == "mirrored" { // a demoted writer exits, which would spoil the shutdown
+		s.await(Restarted)
+	}
 }
 
 func TestRepeatedFailuresStopTheServer(t *testing.T) {

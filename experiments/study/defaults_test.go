@@ -1,11 +1,13 @@
 package study
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/faults"
 )
 
 func TestTrialsLeaveOutProductionHardware(t *testing.T) {
@@ -30,6 +32,10 @@ func TestStudiesAssumeTheRealSystemsDefaults(t *testing.T) {
 		{"design=local", "checksums", "on"},
 		{"design=lazy", "prewarm", "off"},
 		{"design=streaming", "standby.retry", "5s"},
+		{"design=streaming", "standby.receiver-timeout", "60s"},
+		{"design=streaming", "standby.sender-timeout", "60s"},
+		{"design=streaming", "standby.status-interval", "10s"},
+		{"design=mirrored", "mirrored.failover", "on"},
 	} {
 		r, err := Study{Settings: Settings("workload=tpcb keys=1000 " + c.settings)}.prepare()
 		require.NoError(t, err)
@@ -59,4 +65,19 @@ func TestLakeGrowsWithItsCores(t *testing.T) {
 	text, _ = describeServer("clients=5 shared_buffers=1GB")
 	require.Contains(t, text, "1GiB of shared_buffers,")
 	require.Contains(t, text, " 5 clients,")
+}
+
+func TestFailoverOfMirroredNamesTheTimeOfRDS(t *testing.T) {
+	for fault, isNamed := range map[string]bool{"at 100ms power-off db-m": true, "at 100ms kill monitor": false} {
+		plan, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario mirrored/tpcb\nseed 1\n"+fault+"\n")
+		require.NoError(t, err)
+
+		s := Study{Seeds: 1, Crashes: NoCrashes, Faults: plan.Steps,
+			Settings: Settings("design=mirrored workload=tpcb keys=1000 clients=2 rate=20 warmup=100ms duration=2s")}
+		r, err := s.Run(t.Context(), Options{Workers: 1})
+		require.NoError(t, err)
+
+		notes := strings.Join(r.Brief(80, 80).Notes, " ")
+		require.Equal(t, isNamed, strings.Contains(notes, "60 to 120 s"), notes)
+	}
 }

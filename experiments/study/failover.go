@@ -48,6 +48,18 @@ func addFailoverMetrics(values map[string]float64, r *run.Result) {
 	}
 }
 
+// failoverNotes returns what the designs whose writers opened again say about the time that this takes.
+func (r *Result) failoverNotes() (notes []string) {
+	for _, a := range r.Arms {
+		for _, n := range a.run.Scenario.Design().Notes {
+			if n.OnFailover && a.Metrics[Restarts].N > 0 && !slices.Contains(notes, n.Text) {
+				notes = append(notes, n.Text)
+			}
+		}
+	}
+	return notes
+}
+
 // losesCommitsAtFailover reports whether the arm acknowledges commits that its standby may lack.
 func (a *Arm) losesCommitsAtFailover() bool {
 	return a.run.HasStandby() && (!a.run.IsOn("standby.sync") || a.commitsAsynchronously())

@@ -32,7 +32,7 @@ func (r *Result) findings() []string {
 
 // reservations are the sentences without which the headline would mislead.
 func (r *Result) reservations() []string {
-	return withoutEmpty(r.preemptedTriggers(), r.stallSentences(), []string{r.ingestBacklog()}, r.withheldSentences(), r.idleFactors())
+	return withoutEmpty(r.preemptedTriggers(), r.stallSentences(), r.failoverNotes(), []string{r.ingestBacklog()}, r.withheldSentences(), r.idleFactors())
 }
 
 func (r *Result) caveats() []string {

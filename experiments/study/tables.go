@@ -231,7 +231,7 @@ func (r *Result) simulationNotes() []string {
 func (r *Result) designNotes(arms []*Arm) (notes []string) {
 	for _, a := range arms {
 		for _, n := range a.run.Scenario.Design().Notes {
-			if (n.Metric == "" || r.has(n.Metric)) && !slices.Contains(notes, n.Text) {
+			if !n.OnFailover && (n.Metric == "" || r.has(n.Metric)) && !slices.Contains(notes, n.Text) {
 				notes = append(notes, n.Text)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 func readFailover(v *scenario.Values) bool {
-	return v.Config("mirrored.failover", "promote the standby when the writer or its zone fails; enables the cluster settings").Bool(false)
+	return v.Config("mirrored.failover", "promote the standby when the writer or its zone fails; enables the cluster settings").Bool(true)
 }
 
 // pair runs both instances under a lease. Each attaches the volume in its own zone, and mirrors it to the other.
@@ -76,7 +76,7 @@ func (p *pair) boot(m host.Machine) {
 	member.AwaitPromotion(func() bool { return p.stalled(disks) })
 	p.env.Writer(attachedMachine{m, disks}, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
 		guard := func(eng *compute.Engine) db.Backend { return p.members.Checked(m.Name(), member.Guard(eng)) }
-		return leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), guard, disks}
+		return &leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), guard, disks}
 	})
 }
 
@@ -89,7 +89,8 @@ func (p *pair) stalled(disks volume.Attachment) bool {
 	return stalled
 }
 
-// leasedStorage is local storage on a volume that another instance may take over.
+// leasedStorage is local storage on a volume that another instance may take over. Observers compare
+// storages, so it is passed by pointer.
 type leasedStorage struct {
 	*local.Storage
 	guard func(*compute.Engine) db.Backend

@@ -9,8 +9,9 @@
 //
 // # Automatic failover
 //
-// mirrored.failover=on adds the monitors and leases of package cluster, so this design and the design
-// failover detect a failure in the same way. The standby attaches zone b's volume, which fences the old
+// Unless mirrored.failover=off, the design has the monitors and leases of package cluster, so it and the design
+// failover detect a failure in the same way.
+// The standby attaches zone b's volume, which fences the old
 // writer, and runs crash recovery with a cold cache. A demoted writer restarts, so even a planned
 // switchover breaks its connections.
 //
@@ -82,10 +83,12 @@ func Design() scenario.Design {
 			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readDegrade), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
 		ReadSettings: func(v *scenario.Values) any { return ha.ReadConfig(v) },
 		Faults:       targets, Build: build,
-		Variants:   [][]faults.KV{{{Key: "mirrored.failover", Value: "on"}}},
-		ModelledOn: map[string]string{"mirrored": scenario.OwnVariant, "mirrored mirrored.failover=on": "RDS Multi-AZ"},
-		CellNotes: []scenario.CellNote{{Row: "mirrored", Guarantees: scenario.DurableAfterFailover,
-			Text: "RDS Multi-AZ does fail over. It is the row with mirrored.failover=on."}},
+		Variants:   [][]faults.KV{{{Key: "mirrored.failover", Value: "off"}}},
+		ModelledOn: map[string]string{"mirrored": "RDS Multi-AZ", "mirrored mirrored.failover=off": scenario.OwnVariant},
+		CellNotes: []scenario.CellNote{{Row: "mirrored mirrored.failover=off", Guarantees: scenario.DurableAfterFailover,
+			Text: "RDS Multi-AZ does fail over. It is the row mirrored."}},
+		Notes: []scenario.Note{{OnFailover: true,
+			Text: "RDS typically takes 60 to 120 s to fail over; mirrored takes only cluster.lease and recovery."}},
 		Estimate: scenario.EstimateTerms{
 			Design: "mirrored", Commit: scenario.VolumeFlush, Roles: map[string]string{"vol": "volume", "mir": "volume"},
 		},
@@ -204,7 +207,7 @@ func (m attachedMachine) Disk(name string) host.Disk { return m.disks.Disk(name)
 func targets(uses scenario.Features) scenario.Faults {
 	f := localdesign.Faults("mirrored", uses)
 	f.Profile = f.Profile.With(searchProfile())
-	f.Layouts, f.Extend = []faults.Dim{faults.Vary("mirrored.failover", "off", "on"), ha.Layout()}, extendFaults
+	f.Layouts, f.Extend = []faults.Dim{faults.Vary("mirrored.failover", "on", "on", "on", "off"), ha.Layout()}, extendFaults
 	f.Budget.Claims = append(f.Budget.Claims, faults.Claim{Kinds: []faults.Kind{faults.KindLose}, AtOnce: 1})
 	f.Target(scenario.WriterName)
 	f.Budget.Reliable = append(f.Budget.Reliable, scenario.MachineOf(metadataName)+"/"+metadataDisk)

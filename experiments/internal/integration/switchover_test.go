@@ -36,7 +36,7 @@ func writersOf(r *run.Result, before time.Duration) (writers []string) {
 
 func TestSwitchoverLeavesNoCommitInDoubt(t *testing.T) {
 	for name, target := range map[string]string{"failover/register": "db3", "failover/bank": "db2", "mirrored/register": "standby"} {
-		r := runCleanPlan(t, name+" ops=500 think=10ms", "config cluster.monitors=3 mirrored.failover=on pool.pages=64\n"+
+		r := runCleanPlan(t, name+" ops=500 think=10ms", "config cluster.monitors=3 pool.pages=64\n"+
 			"after 100 client.operation switchover "+target+"\nafter 300 client.operation switchover db\nat 3s quiet", run.Options{})
 		require.EqualValues(t, 2, r.Marks["cluster.released"], name)
 		if r.Ledger == nil {
@@ -53,7 +53,7 @@ func TestSwitchoverLeavesNoCommitInDoubt(t *testing.T) {
 }
 
 func TestSwitchoverNeedsAnInstance(t *testing.T) {
-	for name, want := range map[string]string{"mirrored/bank": "mirrored.failover=on", "failover/bank": "database instance"} {
+	for name, want := range map[string]string{"local/bank": "no switchover", "mirrored/bank": "database instance", "failover/bank": "database instance"} {
 		_, err := experiments.Run(faults.Plan{Scenario: name, Steps: []faults.Step{{Trigger: faults.At(time.Second), Action: faults.Switchover{Host: "c1"}}}}, run.Options{})
 		require.ErrorContains(t, err, want)
 	}
@@ -67,7 +67,7 @@ func TestMirroredFailover(t *testing.T) {
 		"kill monitor": {"db"},
 		"kill standby": {"db"},
 	} {
-		r := runCleanPlan(t, "mirrored/register ops=120 think=150ms", "config mirrored.failover=on cluster.monitors=3\nat 300ms "+fault+"\nat 2s quiet", run.Options{})
+		r := runCleanPlan(t, "mirrored/register ops=120 think=150ms", "config cluster.monitors=3\nat 300ms "+fault+"\nat 2s quiet", run.Options{})
 		require.Equal(t, want, writersOf(r, 2*time.Second), fault)
 		require.True(t, slices.ContainsFunc(r.History.Ops, func(op checkers.Op) bool {
 			return op.Writes() && op.Outcome == checkers.Committed && op.Start > 700*time.Millisecond && op.End < 2*time.Second

@@ -21,7 +21,6 @@ func committedBetween(r *run.Result, from, until time.Duration) bool {
 
 func TestMirroredContinuesInOneZone(t *testing.T) {
 	const ms = time.Millisecond
-	const failover = "config mirrored.failover=on\n"
 
 	// Each case says whether writes commit from 1.9 s to 2.4 s.
 	for _, c := range []struct {
@@ -32,9 +31,9 @@ func TestMirroredContinuesInOneZone(t *testing.T) {
 		{"its mirror hangs", "at 300ms disk mir2-m/volume stall", true},
 		{"the register is down too", "at 300ms zone b down\nat 300ms kill metadata", false},
 		{"the delay has not passed", "config mirrored.degrade=1h\nat 300ms zone b down", false},
-		{"a zone that has rejoined takes over", failover + "at 300ms for 500ms zone b down\nat 1300ms zone a down", true},
-		{"the standby mirrors back", failover + "at 200ms for 600ms zone a down\nat 1300ms zone b down", true},
-		{"a stale zone does not take over", failover + "at 300ms for 800ms zone b down\nat 1s zone a down", false},
+		{"a zone that has rejoined takes over", "at 300ms for 500ms zone b down\nat 1300ms zone a down", true},
+		{"the standby mirrors back", "at 200ms for 600ms zone a down\nat 1300ms zone b down", true},
+		{"a stale zone does not take over", "at 300ms for 800ms zone b down\nat 1s zone a down", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := runCleanPlan(t, "mirrored/register ops=240 think=150ms writes=100", c.plan+"\nat 2400ms quiet", run.Options{})

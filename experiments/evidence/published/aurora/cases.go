@@ -107,10 +107,11 @@ func (z size) commitCases() (all []*comparison) {
 }
 
 // openCase cuts the power of the writer alone, unlike the end of a measured run.
+// It times a restart in place, so neither design has monitors.
 func (z size) openCase(uptime time.Duration) *comparison {
 	crash := fmt.Sprintf("at %s for 1ms power-off db-m", faults.FormatDuration(uptime))
 	c := z.newCase(openGroup, "open after "+faults.FormatDuration(uptime), uptime+uptime/5+400*time.Millisecond,
-		arm(timeOpening(mirrored.Design()), "", crash), arm(timeOpening(quorum.Design()), "", crash))
+		arm(timeOpening(mirrored.Design()), "mirrored.failover=off", crash), arm(timeOpening(quorum.Design()), "", crash))
 	c.Metrics, c.x = []study.Metric{openTime}, uptime.Seconds()
 	return c
 }

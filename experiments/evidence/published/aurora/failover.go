@@ -31,7 +31,7 @@ var failoverMarks = []struct{ mark, step string }{
 func failoverStudy(dnsTTL time.Duration) study.Study {
 	probes := scenario.Workload{Name: "probe", Requires: scenario.Keys,
 		New: func(env *scenario.Env) (scenario.Driver, error) { return &failoverProbe{env: env, dnsTTL: dnsTTL}, nil }}
-	baseline, other := claim.Level("mirrored", "mirrored.failover=on wal.segment=1MiB redo.pages=64"), claim.Level("quorum", "")
+	baseline, other := claim.Level("mirrored", "wal.segment=1MiB redo.pages=64"), claim.Level("quorum", "")
 	baseline.Scenario = new(must(experiments.Compose(mirrored.Design(), probes)))
 	other.Scenario = new(must(experiments.Compose(quorum.Failover(), probes)))
 	s := study.Study{Crashes: study.NoCrashes, Factors: []study.Factor{storages(baseline, other)}, Settings: study.Settings(fmt.Sprintf(
