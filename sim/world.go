@@ -344,6 +344,12 @@ func (w *World) OnEvent(n uint64, f func()) {
 	})
 }
 
+// LimitEvents replaces Config.MaxEvents.
+func (w *World) LimitEvents(n uint64) {
+	w.attend()
+	w.cfg.MaxEvents = n
+}
+
 // Close ends every process and frees the coroutines. The world is of no use
 // afterwards but for what it has recorded: trace, crashes, statistics of disks.
 func (w *World) Close() {

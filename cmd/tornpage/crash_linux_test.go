@@ -50,7 +50,7 @@ func TestCrash(t *testing.T) {
 		{[]string{"crash", "--replay", "failure.crash", "--export", "broken/"}, app.ExitClean, "after the truncation of page"},
 		{[]string{"crash", "--replay", "failure.crash", "--export", "broken/"}, app.ExitUsage, "is not empty"},
 		{[]string{"crash", "--replay", "failure.crash", "--check", check}, app.ExitViolation, "fails the check"},
-		{[]string{"crash", "--replay", "failure.crash", "--check", "true"}, app.ExitUnknown, "also an empty directory"},
+		{[]string{"crash", "--replay", "failure.crash", "--check", "true"}, app.ExitUnknown, "accepts an empty directory"},
 		{[]string{"crash", "--replay", "failure.crash", "--check", `test -e "$TORNPAGE_DIR/page"`}, app.ExitClean, "passes the check"},
 		{append(test, "--check", "true"), app.ExitUnknown, "accepts an empty directory"},
 		{append(test, "--check", "true", "--atomic-only"), app.ExitUnknown, "accepts an empty directory"},

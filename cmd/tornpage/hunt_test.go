@@ -38,8 +38,8 @@ func TestHuntThatTestsNothing(t *testing.T) {
 	args := []string{"run", "local/register", "--set", "ops=4", "--set", "clients=2", "--set", "wal.segment=1MiB", "--no-faults", "--seeds"}
 	stdout, stderr, code := call(append(args, "50")...)
 	require.Equal(t, app.ExitUnknown, code, "%s%s", stdout, stderr)
-	require.Regexp(t, `^local/register: 50 seeds from 1, inconclusive \(\d+ required marks not reached\): `, stdout)
-	require.Contains(t, stderr, "mark wal.segment-recycled was reached 0 times, need at least 1: that code path is untested")
+	require.Regexp(t, `^local/register: 50 seeds from 1, inconclusive \(the required mark .*\): `, stdout)
+	require.Contains(t, stderr, "mark wal.segment-recycled was reached 0 times, and needs 1")
 	require.NotContains(t, stderr, "recovery.redone", "every run ends with a recovery")
 
 	stdout, stderr, code = call(append(args, "49")...)

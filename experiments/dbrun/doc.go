@@ -61,8 +61,9 @@
 //     Such work also extends the 30 s up to tenfold.
 //
 // No such allowance applies to the RecoveryTime of a user's own scenario. A run may take 20 million
-// events, or 20,000 for each operation if that is more. If slow settings use them up first,
-// progress is undecided.
+// events, or 20,000 for each operation if that is more. While no operation succeeds, it may take about
+// 400,000 for each server, and more with long faults, large tables or slow settings. An overrun breaks
+// the check events, or leaves it undecided if slow settings may be the cause.
 //
 // synced needs no crash and does not trust the engine's flush LSN. It finds each record's
 // checksum in the bytes written to the simulated disks, and counts a machine once a later

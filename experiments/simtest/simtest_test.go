@@ -99,6 +99,14 @@ func TestBuiltin(t *testing.T) {
 	builtin(t, "", "local/nothing").requireFailure(t, "local/register")
 }
 
+func TestDefaultSeeds(t *testing.T) {
+	t.Chdir(t.TempDir())
+
+	// Fifty of these seeds have more events than end a test of cheaper ones.
+	const steps = "at 100ms for 10ms power-off db-m"
+	builtin(t, "", "local/register", simtest.Faults(steps)).requirePass(t, "seeds 1 to 50: ")
+}
+
 func TestMisspelledNames(t *testing.T) {
 	for want, option := range map[string]simtest.Option{
 		`did you mean "full_page_writes"`: simtest.Set("full_page_write", "off"),

@@ -98,8 +98,8 @@ func Design() scenario.Design {
 func build(env *scenario.Env) (scenario.Topology, error) {
 	cfg, check := volumeConfig(env), newZoneChecker(env)
 	t := scenario.Topology{
-		WAL:           &scenario.WALCopies{Disk: volumeDisk, Required: check.requiredCopies},
-		ExpectedExits: []error{}, FaultExits: []error{volume.ErrContended}, DataCopies: 4,
+		WAL:        &scenario.WALCopies{Disk: volumeDisk, Required: check.requiredCopies},
+		FaultExits: []error{volume.ErrContended}, DataCopies: 4,
 	}
 	if check != nil {
 		cfg.Acknowledged, t.LaggingCopy = check.checkAcknowledged, check.staleZone

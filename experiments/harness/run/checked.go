@@ -67,8 +67,6 @@ func NewChecked(x *Run, s Subject) *Checked {
 	return c
 }
 
-func defaultMaxEvents(ops int) uint64 { return max(20_000_000, uint64(ops)*20_000) }
-
 // EndFaultsWith lets the faults end when those of a plan do, or at the horizon if it fixes no such time.
 func (x *Checked) EndFaultsWith(p faults.Plan) {
 	x.QuietAt, x.plannedEnd = p.QuietAt()
@@ -93,6 +91,7 @@ func (x *Checked) StallLimit(usual time.Duration) time.Duration {
 func (x *Checked) Attach() ([]faults.Step, error) {
 	x.Recorder.OnExit = x.checkExit
 	x.scheduleFork()
+	x.World.OnEvent(overrunPoll, (&overrunWatch{x: x}).poll)
 	if x.load != nil {
 		x.clientState = x.describeClients
 		for _, c := range x.Clients {

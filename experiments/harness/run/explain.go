@@ -24,8 +24,7 @@ func (m *Traced) Checks() []checkers.Verdict {
 			Details: panicFrames(m.Failure.Stack), Evidence: checkers.Evidence{Event: int64(m.Failure.Event)}})
 	}
 	if m.Why == sim.TooMany {
-		vs = append(vs, checkers.Verdict{Check: "events", Result: checkers.Undecided,
-			What: fmt.Sprintf("the run was stopped at its limit of %d events; a process may be looping", m.Events)})
+		vs = append(vs, m.overrunVerdict())
 	}
 	for i, v := range vs {
 		vs[i] = m.withContext(v)

@@ -51,9 +51,6 @@ type search struct {
 const (
 	boundTimes = 4
 	boundLeast = 3_000
-	// boundHang is enough to say of a small plan that it goes on for ever, if
-	// that is the failure.
-	boundHang = 300_000
 )
 
 // take makes a plan the smallest. A run that was cut off says nothing of how
@@ -66,10 +63,7 @@ func (s *search) take(p faults.Plan, m *run.Traced) {
 			s.found(m)
 		}
 	}
-	switch {
-	case s.want.Check == "events":
-		s.bound = boundHang
-	case m.Why != sim.TooMany:
+	if m.Why != sim.TooMany { // a lower limit would also stop plans that end within their own
 		s.bound = boundTimes*m.Events + boundLeast
 	}
 }

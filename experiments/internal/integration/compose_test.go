@@ -35,7 +35,7 @@ func variant(t *testing.T, boot func(*scenario.Env, host.Machine)) experiments.S
 		Name: "variant", Offers: scenario.ComputeFeatures, Settings: scenario.LocalSettings(),
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			topology := localdesign.Topology(env, func(m host.Machine) { boot(env, m) })
-			topology.WAL, topology.ExpectedExits = scenario.SyncedOn(1, "wal"), []error{}
+			topology.WAL = scenario.SyncedOn(1, "wal")
 			topology.Nodes[0].Disks = append(topology.Nodes[0].Disks, sim.Disk{Name: "spare"})
 			return topology, nil
 		},

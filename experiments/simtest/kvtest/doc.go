@@ -49,7 +49,7 @@
 //
 // # Detecting code that bypasses the simulator
 //
-//   - With the default number of seeds, every plan runs twice. With more seeds, every eighth does.
+//   - The plans of the first 300,000 events run twice, and then every eighth one.
 //   - A task that blocks on a mutex or a channel for two seconds is reported with its stack.
 //   - A plain goroutine that uses the machine is reported with the line of its go statement. Only
 //     the first 5,000 events of one run without faults are checked for that. Later, such a call panics.
@@ -76,9 +76,9 @@
 // Each has a twin in the environment, such as TORNPAGE_SEEDS=200, which works for
 // "go test ./..." too, where some packages do not know the flags.
 //
-//	-tornpage.seeds=200   run so many seeds
+//	-tornpage.seeds=200   run so many seeds; default 50, or more if they are short
 //	-tornpage.seed=7      run this one, or start there
-//	-tornpage.for=5m      run as many as fit into this time
+//	-tornpage.for=5m      start seeds for this time
 //	-tornpage.strategy=S  draw plans with these strategies; default swarm,windows
 //	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown;
 //	                      with seeds, seed, for or shard, run it under those seeds

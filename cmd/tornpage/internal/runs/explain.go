@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/story"
 	"tornpage/internal/program"
+	"tornpage/sim"
 )
 
 // explanation is the text of a failure. hunt, run, shrink, replay and show all make it
@@ -24,7 +25,8 @@ type explanation []string
 // that, has no history, or ctx ends first. reruns are those of findCauses, or nil.
 func tell(ctx context.Context, a *app.App, sc experiments.Scenario, m *run.Traced, reruns *rerun.Reruns) *story.Story {
 	const maxEvents = 5_000_000
-	if m.Worst().Green() || m.Interrupted || bench.StatsOf(m.Stats).Long != nil || isMeasured(m.Plan) || m.Events > maxEvents {
+	isTooLong := m.Events > maxEvents || m.Why == sim.TooMany
+	if m.Worst().Green() || m.Interrupted || bench.StatsOf(m.Stats).Long != nil || isMeasured(m.Plan) || isTooLong {
 		return nil
 	}
 	_, done := a.Progress(app.UnknownTotal, "explaining the failure")

@@ -307,7 +307,7 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 		x.lines = explanation{"  " + x.Cause}.withReplay(x.file)
 		return nil
 	}
-	if f.tries > 0 {
+	if f.tries > 0 && x.Check != "events" { // each try would run up to its limit again
 		l, err := smallest(ctx, a, sc, p, shrinkFlags{tries: f.tries, out: f.out, keep: f.keptKeys(sc), name: f.outputName(sc)})
 		if err != nil && ctx.Err() != nil {
 			return explain(ctx, a, sc, f, x)
@@ -356,7 +356,7 @@ func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *search.Tota
 	if len(failures) > 0 {
 		switch file := failures[0].file; {
 		case file == "":
-		case f.tries > 0:
+		case f.tries > 0 && failures[0].Check != "events":
 			a.Next("open the first failure's report in a browser, or: tornpage show %s", app.QuoteFile(file))
 		default:
 			a.Next("tornpage replay %s --log", app.QuoteFile(file))

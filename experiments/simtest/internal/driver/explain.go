@@ -18,6 +18,7 @@ import (
 	"tornpage/faults"
 	"tornpage/internal/format"
 	"tornpage/internal/shell"
+	"tornpage/sim"
 )
 
 // failedRun is a failure that is about to be explained.
@@ -70,6 +71,10 @@ func (d *Driver) explain(f failedRun) {
 // narrate returns the story of a failed run and its text. If reruns do not
 // repeat the run, there is no story, and the text has only the verdict.
 func (d *Driver) narrate(m *run.Traced, more story.More, maySearch bool) (*story.Story, []string) {
+	if m.Why == sim.TooMany { // each rerun would loop up to the limit again
+		return nil, m.Explain("")[:1]
+	}
+
 	// The reruns that explain a failure end with their share of the time. Their callers take the error for an inconclusive rerun.
 	limited, began, isOutOfTime := d.sc, time.Now(), false
 	limited.Start = func(p faults.Plan, opt run.Options) (*run.Run, error) {

@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 	"tornpage/internal/textin"
+	"tornpage/sim"
 )
 
 // dir is where the plans of a test's failures are, below the package's folder.
@@ -196,7 +197,7 @@ func (d *Driver) red(p faults.Plan, hash uint64) {
 		return
 	}
 	file := d.saveDraft(m) // a test that runs out of time has it at least
-	if d.shrinkTries() == 0 {
+	if d.shrinkTries() == 0 || m.Why == sim.TooMany {
 		d.explain(failedRun{Traced: m, file: file})
 		return
 	}
