@@ -23,6 +23,9 @@ func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, opt r
 		return nil
 	}
 
+	// If the write was of a page that the run did not simulate, a repetition may meet other writes. It can then show only damage.
+	_, isOtherPage := faults.Lookup(plan.Config, setting.PolicyCopyKey)
+
 	for attempt := uint64(0); attempt < mostTearingAttempts && t.UnprotectedTears < enoughTears; attempt++ {
 		for _, p := range tearingPlans(plan) {
 			// The first write of a page may go to a double-write buffer, so every other attempt skips some writes.
@@ -39,7 +42,7 @@ func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, opt r
 			if torn := newTrial(result); torn.Outcome.harms() {
 				t.Damage = &torn
 				return nil
-			} else if !torn.isUnfinished() {
+			} else if !torn.isUnfinished() && !isOtherPage {
 				t.UnprotectedTears += countAimedTears(result)
 			}
 		}
