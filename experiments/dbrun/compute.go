@@ -136,10 +136,7 @@ func (x *Run) Replica(m host.Machine, f engine.Follower) error {
 	x.Recorder.Boot(boot)
 
 	r := m.Rand("replica.patience", 0)
-	patience := [...]time.Duration{-1, 20 * time.Millisecond, 200 * time.Millisecond}[r.N(3)]
-	if x.Env.Mode == scenario.Served || x.Settings.Relaxed {
-		patience = scenario.ServedPatience
-	}
+	patience := x.Env.ReplicaPatience([...]time.Duration{-1, 20 * time.Millisecond, 200 * time.Millisecond}[r.N(3)])
 	c := replica.Config{Compute: x.Settings.Compute, Port: scenario.Port, Patience: patience, Reach: x.Settings.Timeout / 4}
 	c.Opened = x.Env.ReplicaOpened(m)
 	c.Waited = func(rec, oldest wal.LSN) {

@@ -82,10 +82,7 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 		m.Sleep(time.Hour)
 	}
 
-	patience := 20 * time.Millisecond
-	if c.env.Mode == scenario.Served || s.Relaxed {
-		patience = scenario.ServedPatience
-	}
+	patience := c.env.ReplicaPatience(20 * time.Millisecond)
 	cfg := s.Compute
 	if len(cfg.Feedback.Writers) > 0 {
 		cfg.Feedback.Writers = c.settings.cluster.Instances

@@ -61,7 +61,7 @@ var restrictions = []struct {
 	{"recovery_min_apply_delay", withReplicas, "0", "replicas apply WAL as soon as they can"},
 	{"vacuum_defer_cleanup_age", withReplicas, "0", "only hot_standby_feedback delays cleanup"},
 	{"hot_standby", servedReplicas, "on", "replicas always accept queries"},
-	{"max_standby_streaming_delay", servedReplicas, "2000|30000", "replay waits 2 s for a conflicting query"},
+	{"max_standby_streaming_delay", servedReplicas, "30000", "replay waits 30 s for a conflicting query"},
 }
 
 func isRestricted(name string) bool {
