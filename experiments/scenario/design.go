@@ -217,18 +217,6 @@ type Dependency struct {
 	Unused         []string // optional: the spares, which hold no copy when the run begins
 }
 
-// ReplicaPatience returns how long a replica lets a query hold up replay, like max_standby_streaming_delay.
-// Studies and servers have PostgreSQL's default. A test run under stress has the given short time.
-func (env *Env) ReplicaPatience(underStress time.Duration) time.Duration {
-	switch {
-	case env.Mode == Served || env.Mode == Measured:
-		return 30 * time.Second
-	case env.Settings.Relaxed:
-		return 2 * time.Second
-	}
-	return underStress
-}
-
 // S3Slowdown is the Topology.Slowdown of a design whose object store has the latency of S3. A
 // recovery makes many requests in a row, each of which then takes 100 ms or more.
 const S3Slowdown = 10

@@ -224,3 +224,15 @@ func (m markedMachine) Mark(name string) {
 	m.onMark(name)
 	m.Machine.Mark(name)
 }
+
+// ReplicaPatience returns how long a replica lets a query hold up replay, like max_standby_streaming_delay.
+// Studies and servers have PostgreSQL's default. A test run under stress has the given short time.
+func (e *Env) ReplicaPatience(underStress time.Duration) time.Duration {
+	switch {
+	case e.Mode == Served || e.Mode == Measured:
+		return 30 * time.Second
+	case e.Settings.Relaxed:
+		return 2 * time.Second
+	}
+	return underStress
+}
