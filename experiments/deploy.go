@@ -33,6 +33,12 @@ func Deploy(ctx context.Context, p faults.Plan, opt deploy.DeployOptions) (*depl
 	return deploy.Run(ctx, Catalog().BuildReal, p, opt)
 }
 
+// KillPlan draws a plan that can be deployed: the settings that the seed's
+// plan has, and so many kills of servers, each followed by a reboot.
+func KillPlan(sc Scenario, seed uint64, kills int) (faults.Plan, error) {
+	return deploy.Scenario(sc.BuildReal).WithKills(sc.Plan(seed), kills)
+}
+
 // DeployChild is what a program that calls Deploy does first of all: if it was
 // started as a process of a deployment it is one until its end, and exits with
 // the code. Otherwise handled is false, and the program is what it always is.

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/engine/encrypt"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/deploy"
 	"tornpage/experiments/design/cache"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/misspelled"
@@ -92,7 +93,13 @@ func (s designSpec) build() (*scenario.Env, sim.Config, error) {
 	if err != nil {
 		return nil, sim.Config{}, err
 	}
-	return experiments.Catalog().BuildServers(d, s.Settings)
+
+	catalog := experiments.Catalog()
+	spec, err := catalog.ServedSpec(d)
+	if err != nil {
+		return nil, sim.Config{}, err
+	}
+	return deploy.Servers(spec, s.Settings, catalog.Memory())
 }
 
 func applies(key string, d scenario.Design) bool {

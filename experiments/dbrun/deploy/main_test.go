@@ -26,11 +26,11 @@ func TestKillPlan(t *testing.T) {
 	for _, name := range []string{"local/register", "remote/register"} {
 		sc, err := experiments.Find(name)
 		require.NoError(t, err)
-		p, err := sc.KillPlan(3, 5)
+		p, err := experiments.KillPlan(sc, 3, 5)
 		require.NoError(t, err)
 		require.Len(t, p.Steps, 5)
 		require.NoError(t, deploy.OnlyKills(p))
-		again, err := sc.KillPlan(3, 5)
+		again, err := experiments.KillPlan(sc, 3, 5)
 		require.NoError(t, err)
 		require.Equal(t, faults.Print(p), faults.Print(again))
 		parsed, err := faults.Parse("plan", faults.Print(p))

@@ -45,7 +45,7 @@ func runReal(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFla
 	if isTest(sc) {
 		return app.Usage(fmt.Errorf("%s is the scenario of a Go test, which runs only in the simulator", sc.Name), "leave --real out")
 	}
-	p, err := sc.KillPlan(f.seed, f.kills)
+	p, err := experiments.KillPlan(sc, f.seed, f.kills)
 	if err == nil {
 		p, err = f.change(p)
 	}
