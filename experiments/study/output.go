@@ -33,8 +33,8 @@ func (r *Result) Report() *compare.Report {
 	return rep
 }
 
-// WriteHTML writes a report that loads nothing. command says how to reproduce it.
-func (r *Result) WriteHTML(w io.Writer, command string) error {
+// Page returns what the HTML report shows, for render.Write. command says how to reproduce it.
+func (r *Result) Page(command string) report.Page {
 	const reportColumns = 130
 	rep := r.Report()
 	rep.Points = nil // the tables have the same figures, with intervals
@@ -52,14 +52,13 @@ func (r *Result) WriteHTML(w io.Writer, command string) error {
 	summary := r.briefTable(reportColumns)
 	summary.Title = "The arms"
 
-	page := report.Page{
+	return report.Page{
 		Overview: overview, Summary: summary, TablesFirst: true,
 		Title: "Study of " + r.Scenario, Lead: r.Describe(),
 		Foot: "The simulation is deterministic: the same command gives the same report.",
 		Parts: []report.Part{{Report: rep, Command: command,
 			Study: compare.Experiment{Name: "study", Title: "Results", Asks: asks}}},
 	}
-	return report.Write(w, page)
 }
 
 // metricKeys returns the sorted keys of all metrics that any arm has.

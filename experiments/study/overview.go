@@ -34,7 +34,7 @@ func (r *Result) overview() *report.Overview {
 	switch {
 	case r.isUnreliable():
 	case len(r.Arms) > 2 || r.study.Axes != nil:
-		o.Scatter, _ = r.tradeOffChart() // the command reports an axis that has no figures
+		o.Scatter, _ = r.TradeOffChart() // the command reports an axis that has no figures
 	case len(r.Arms) == 2:
 		o.ChartTitle = "What " + r.Arms[1].Name + " gains and pays, compared with " + r.Arms[0].Name
 		o.Changes = r.gainsAndCosts(r.Arms[1])

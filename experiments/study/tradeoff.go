@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -61,16 +60,8 @@ func (r *Result) axes() (axes []Metric, err error) {
 	return axes, nil
 }
 
-// WriteSVG writes the trade-off chart, which has a point for each arm.
-func (r *Result) WriteSVG(w io.Writer) error {
-	chart, err := r.tradeOffChart()
-	if err == nil {
-		_, err = io.WriteString(w, string(chart.SVG()))
-	}
-	return err
-}
-
-func (r *Result) tradeOffChart() (*report.Scatter, error) {
+// TradeOffChart returns the chart that has a point for each arm, for render.ScatterSVG.
+func (r *Result) TradeOffChart() (*report.Scatter, error) {
 	axes, err := r.axes()
 	if err != nil {
 		return nil, err

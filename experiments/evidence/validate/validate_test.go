@@ -10,7 +10,7 @@ import (
 
 	"tornpage/experiments/evidence/validate"
 	"tornpage/experiments/study/compare"
-	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 )
 
 // Every experiment has a name of its own and says what it is good for.
@@ -89,7 +89,7 @@ func TestResults(t *testing.T) {
 	require.Equal(t, []string{"failed", "this and that", "0", "", "undecided", "", "No result: disk full."}, s.Rows[2])
 
 	var b bytes.Buffer
-	require.NoError(t, report.Write(&b, validate.Page(all, func(p compare.Experiment) string { return "run " + p.Name })))
+	require.NoError(t, render.Write(&b, validate.Page(all, func(p compare.Experiment) string { return "run " + p.Name })))
 	for _, want := range []string{"2 of 3 goals are met", "T good", "T bad", "T failed", "No result: disk full.", "run failed"} {
 		require.True(t, bytes.Contains(b.Bytes(), []byte(want)), want)
 	}

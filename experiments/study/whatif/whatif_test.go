@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 	"tornpage/internal/testtier"
 )
 
@@ -147,7 +147,7 @@ func TestReportEscapesInput(t *testing.T) {
 	r, err := analyzeText(t, strings.ReplaceAll(dump("Aa"), "Heap", "<script>"))
 	require.NoError(t, err)
 	var html strings.Builder
-	require.NoError(t, report.Write(&html, r.Page("tornpage whatif", 10)))
+	require.NoError(t, render.Write(&html, r.Page("tornpage whatif", 10)))
 	require.Contains(t, html.String(), "&lt;script&gt;")
 	require.NotContains(t, html.String(), "<script>")
 }

@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/evidence/claims"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
@@ -97,7 +98,7 @@ func runClaims(ctx context.Context, a *app.App, selected []compare.Experiment, o
 	err = errors.Join(err, o.job.Journal.Close(), showClaims(a, found, o.markdown))
 	if o.html != "" && len(found) > 0 {
 		flags := StudyFlags{job: o.job}
-		err = errors.Join(err, outfile.Write(o.html, func(w io.Writer) error { return report.Write(w, found.Page(flags.common())) }))
+		err = errors.Join(err, outfile.Write(o.html, func(w io.Writer) error { return render.Write(w, found.Page(flags.common())) }))
 	}
 	if err != nil {
 		return app.Unknown(err, "with --resume FILE, a second run continues where the first one stopped")

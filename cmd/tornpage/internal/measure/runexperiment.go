@@ -12,7 +12,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/evidence/validate"
 	"tornpage/experiments/study/compare"
-	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 	"tornpage/internal/outfile"
 )
 
@@ -134,7 +134,7 @@ func writeResults(all []validate.Result, f *StudyFlags) error {
 	}
 	if f.html != "" {
 		page := validate.Page(all, f.again)
-		if err := outfile.Write(f.html, func(w io.Writer) error { return report.Write(w, page) }); err != nil {
+		if err := outfile.Write(f.html, func(w io.Writer) error { return render.Write(w, page) }); err != nil {
 			return app.Unknown(err, "choose another file with --html")
 		}
 	}

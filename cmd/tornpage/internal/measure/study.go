@@ -20,6 +20,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
+	"tornpage/experiments/study/report/render"
 	"tornpage/faults"
 	"tornpage/internal/filecache"
 	"tornpage/internal/format"
@@ -327,11 +328,17 @@ func (o *studyOptions) writeFiles(r *study.Result, command string) (err error) {
 	}
 	write(o.csv, r.WriteCSV)
 	write(o.benchstat, r.WriteBenchstat)
-	write(o.html, func(w io.Writer) error { return r.WriteHTML(w, command) })
+	write(o.html, func(w io.Writer) error { return render.Write(w, r.Page(command)) })
 	if o.plans != "" {
 		err = errors.Join(err, writeStudyPlans(o.plans, r))
 	}
-	write(o.svg, r.WriteSVG)
+	write(o.svg, func(w io.Writer) error {
+		chart, err := r.TradeOffChart()
+		if err == nil {
+			_, err = io.WriteString(w, string(render.ScatterSVG(chart)))
+		}
+		return err
+	})
 	if err != nil {
 		return app.Unknown(err, "choose another place for the output, or other --axes for a chart")
 	}

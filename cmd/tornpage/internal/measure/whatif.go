@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 	"tornpage/experiments/study/whatif"
 	"tornpage/internal/format"
 	"tornpage/internal/outfile"
@@ -119,7 +119,7 @@ func runWhatif(a *app.App, c *cobra.Command, f *whatifFlags) error {
 		a.Warn("%s", w)
 	}
 	if f.html != "" {
-		if err := outfile.Write(f.html, func(w io.Writer) error { return report.Write(w, r.Page(f.commandLine(c), f.top)) }); err != nil {
+		if err := outfile.Write(f.html, func(w io.Writer) error { return render.Write(w, r.Page(f.commandLine(c), f.top)) }); err != nil {
 			return app.Unknown(err, "give another file with --html")
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
@@ -33,7 +34,7 @@ func writeLoadPage(m *run.Traced, f *LoadFlags) error {
 	page := LoadPage(bench.StatsOf(m.Stats).Load, f)
 	markFaults(page.Parts[0].Report, f.faults)
 	page.Title = fmt.Sprintf("Database load of %s, seed %d", m.Plan.Scenario, m.Plan.Seed)
-	if err := outfile.Write(f.html, func(w io.Writer) error { return report.Write(w, page) }); err != nil {
+	if err := outfile.Write(f.html, func(w io.Writer) error { return render.Write(w, page) }); err != nil {
 		return app.Unknown(err, "choose another file with --html")
 	}
 	return nil

@@ -1,4 +1,4 @@
-package report_test
+package render_test
 
 import (
 	"bytes"
@@ -18,6 +18,7 @@ import (
 
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/report/render"
 	"tornpage/internal/testtier"
 )
 
@@ -66,7 +67,7 @@ func small() report.Page {
 
 func write(t require.TestingT, p report.Page) string {
 	var b bytes.Buffer
-	require.NoError(t, report.Write(&b, p))
+	require.NoError(t, render.Write(&b, p))
 	return b.String()
 }
 
@@ -85,7 +86,7 @@ func TestGolden(t *testing.T) {
 	}
 	want, err := os.ReadFile(file)
 	require.NoError(t, err)
-	require.Equal(t, string(want), page, "go test ./experiments/study/report -rewrite writes it anew")
+	require.Equal(t, string(want), page, "go test ./experiments/study/report/render -rewrite writes it anew")
 }
 
 func TestSections(t *testing.T) {
@@ -162,8 +163,8 @@ func TestSize(t *testing.T) {
 		p.Parts = append(p.Parts, report.Part{Study: compare.Experiment{Name: fmt.Sprint("study-", i)}, Report: &r})
 	}
 	page := write(t, p)
-	require.Less(t, len(page), report.MaxBytes, "R3")
-	require.Greater(t, len(page), report.MaxBytes/8, "and no shorter than need be")
+	require.Less(t, len(page), render.MaxBytes, "R3")
+	require.Greater(t, len(page), render.MaxBytes/8, "and no shorter than need be")
 	requireText(t, page, "of 5,003 rows; --csv FILE has all points")
 }
 

@@ -1,11 +1,11 @@
-// Package report makes one page of HTML from the reports of studies, with a
+// Package render makes one page of HTML from the reports of studies, with a
 // picture for each chart.
 //
 // This package is not supported API and may change in any release.
 //
 // # Model
 //
-// A Page is a verdict, a summary and Parts; a Part is a study, what it found and
+// A report.Page is a verdict, a summary and Parts; a Part is a study, what it found and
 // the command that finds it again. Charts are drawn by gonum.org/v1/plot as
 // SVG and set into the page. The drawing has no colours of its own, only roles
 // (ink, grid, first series, ...): the page's style sheet says what they look
@@ -37,5 +37,5 @@
 //     point) are drawn once.
 //
 // Reading route: page.go with page.html, chart.go, axis.go,
-// series.go, stack.go, svg.go, numbers.go.
-package report
+// series.go, stack.go, svg.go, scatter.go.
+package render
