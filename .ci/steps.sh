@@ -6,8 +6,8 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 export GOGC=400 # the compiler and the linters spend much of their time collecting garbage
-# Debug information slows every build, and vet has a step of its own. The tag adds the tests that drive a browser.
-GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=browser"
+# Debug information slows every build, and vet has a step of its own. The tag adds the tests that the quick tier would only skip.
+GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=full"
 export GOFLAGS
 
 release=e7da6164 # programs that follow its manual must keep working

@@ -1,7 +1,7 @@
-//go:build browser
+//go:build full
 
 // Package browsertest starts a headless browser for tests of HTML output. It and those tests
-// have the build tag "browser", so that the quick tier does not compile chromedp.
+// have the build tag "full", so that the quick tier does not compile chromedp.
 package browsertest
 
 import (

@@ -9,8 +9,8 @@
 // To port the edits to a release such as go1.28.0:
 //
 //  1. Run GOTOOLCHAIN=go1.28.0 TORNPAGE_PORTING=go1.28.0 TORNPAGE_TESTS=full go test
-//     ./experiments/simtest/plaingo/... from the root. It lists the edits that no longer
-//     fit.
+//     -tags full ./experiments/simtest/plaingo/... from the root. It lists the edits that no
+//     longer fit.
 //  2. Change them in edits.go; .only("go1.28") restricts an edit to one series. The code
 //     that they call is in _std/runtime.
 //  3. Read the release's changes to runtime and internal/runtime/maps for what no edit would

@@ -1,4 +1,4 @@
-//go:build linux && (amd64 || arm64)
+//go:build full && linux && (amd64 || arm64)
 
 // Package replaytest tests what users do with a saved plan: they replay it after an edit, on another
 // machine, and under a debugger. Each test starts TestJournal in a process of its own, with flags.

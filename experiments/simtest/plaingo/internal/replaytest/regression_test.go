@@ -1,4 +1,4 @@
-//go:build linux && (amd64 || arm64) && !tornpage_guest
+//go:build full && linux && (amd64 || arm64) && !tornpage_guest
 
 package replaytest
 

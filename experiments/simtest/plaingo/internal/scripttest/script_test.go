@@ -1,4 +1,4 @@
-//go:build linux && (amd64 || arm64)
+//go:build full && linux && (amd64 || arm64)
 
 // Package scripttest tests plaingo.RunScript. It is a package of its own because a script links
 // the simulator into every client of the test binary, which slows the build of the other tests.
