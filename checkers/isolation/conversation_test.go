@@ -1,4 +1,4 @@
-package isolation
+package isolation_test
 
 import (
 	"fmt"
@@ -8,7 +8,11 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"tornpage/checkers"
+	"tornpage/checkers/isolation"
 )
+
+// textHeader is the first line of a history's text.
+const textHeader = "tornpage transactions 1"
 
 // TestConversations runs the histories under testdata: each turn is a history
 // without its header line, the answer what the check says.
@@ -19,7 +23,7 @@ import (
 func TestConversations(t *testing.T) {
 	datadriven.Walk(t, "testdata/talk", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			h, err := Parse(header + "\n" + d.Input)
+			h, err := isolation.Parse(textHeader + "\n" + d.Input)
 			if err != nil {
 				return err.Error() + "\n"
 			}
@@ -27,7 +31,7 @@ func TestConversations(t *testing.T) {
 			case "parse":
 				return h.String()
 			case "check":
-				return answer(Check(h, options(t, d)))
+				return answer(isolation.Check(h, options(t, d)))
 			case "levels":
 				return atLevels(h)
 			}
@@ -45,29 +49,29 @@ func answer(v checkers.Verdict) string {
 	return s
 }
 
-func options(t *testing.T, d *datadriven.TestData) (opt Options) {
+func options(t *testing.T, d *datadriven.TestData) (opt isolation.Options) {
 	level, order := "", ""
 	d.MaybeScanArgs(t, "level", &level)
 	d.MaybeScanArgs(t, "order", &order)
-	for l, name := range levelNames {
-		if level != "" && level == name {
-			opt.Level = Level(l)
+	for l := isolation.ReadCommitted; l <= isolation.Serializable; l++ {
+		if level == l.String() {
+			opt.Level = l
 		}
 	}
-	opt.Order = map[string]Order{"sessions": Sessions, "time": RealTime}[order]
+	opt.Order = map[string]isolation.Order{"sessions": isolation.Sessions, "time": isolation.RealTime}[order]
 	return opt
 }
 
 // atLevels shows what each level says, with and without time.
-func atLevels(h *History) string {
+func atLevels(h *isolation.History) string {
 	var b strings.Builder
-	for _, order := range []Order{Free, RealTime} {
-		for l := ReadCommitted; l <= Serializable; l++ {
+	for _, order := range []isolation.Order{isolation.Free, isolation.RealTime} {
+		for l := isolation.ReadCommitted; l <= isolation.Serializable; l++ {
 			name := l.String()
-			if order == RealTime {
+			if order == isolation.RealTime {
 				name = "strict " + name
 			}
-			v := Check(h, Options{Level: l, Order: order})
+			v := isolation.Check(h, isolation.Options{Level: l, Order: order})
 			class, _, _ := strings.Cut(v.What, " at ")
 			fmt.Fprintf(&b, "%-23s %v %s", name, v.Result, class)
 			b.WriteString("\n")

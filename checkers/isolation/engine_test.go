@@ -1,9 +1,10 @@
-package isolation
+package isolation_test
 
 import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/checkers/isolation"
 )
 
 // chooser draws a number below n.
@@ -13,10 +14,10 @@ type chooser func(n int) int
 type shape struct {
 	txns, sessions, keys, ops int
 	lists                     bool
-	levels                    []Level // drawn for each transaction
-	unknown                   int     // percent of the commits of which nobody hears
-	rotate                    int     // a key is left for a new one after so many writes; 0: never
-	final                     bool    // in the end one transaction reads every key
+	levels                    []isolation.Level // drawn for each transaction
+	unknown                   int               // percent of the commits of which nobody hears
+	rotate                    int               // a key is left for a new one after so many writes; 0: never
+	final                     bool              // in the end one transaction reads every key
 	flaw                      flaw
 }
 
@@ -43,7 +44,7 @@ type engine struct {
 	value uint64
 	seats []*seat
 	next  int64
-	hist  History
+	hist  isolation.History
 }
 
 // column is a key's versions. A list is all of them, a register the last.
@@ -56,11 +57,11 @@ type column struct {
 // seat is a session with its transaction.
 type seat struct {
 	session int
-	txn     Txn
-	todo    []Op
+	txn     isolation.Txn
+	todo    []isolation.Op
 	snap    int64
-	mine    []Op      // its writes
-	held    []*column // locked
+	mine    []isolation.Op // its writes
+	held    []*column      // locked
 	busy    bool
 }
 
@@ -74,7 +75,7 @@ func (e *engine) column(k int) *column {
 }
 
 // historyOf gives the history of an engine.
-func historyOf(s shape, draw chooser) *History {
+func historyOf(s shape, draw chooser) *isolation.History {
 	e := &engine{shape: s, draw: draw, data: map[int]*column{}}
 	for k := range s.keys {
 		e.keyOf = append(e.keyOf, k)
@@ -111,7 +112,7 @@ func historyOf(s shape, draw chooser) *History {
 
 func (e *engine) begin(c *seat) {
 	e.next++
-	c.txn = Txn{ID: e.next, Session: c.session, Level: e.levels[e.draw(len(e.levels))], Call: e.tick()}
+	c.txn = isolation.Txn{ID: e.next, Session: c.session, Level: e.levels[e.draw(len(e.levels))], Call: e.tick()}
 	c.busy, c.snap, c.mine, c.todo = true, e.clock, nil, nil
 	for range 1 + e.draw(e.ops) {
 		op := e.drawOp()
@@ -122,21 +123,23 @@ func (e *engine) begin(c *seat) {
 	}
 }
 
-func plainRead(o *Op) bool { return !o.Locked && (o.Kind == Read || o.Kind == ReadList) }
+func plainRead(o *isolation.Op) bool {
+	return !o.Locked && (o.Kind == isolation.Read || o.Kind == isolation.ReadList)
+}
 
-func (e *engine) drawOp() Op {
+func (e *engine) drawOp() isolation.Op {
 	place := e.draw(e.keys)
 	k := e.keyOf[place]
-	op := Op{Key: int64(k), Kind: Read}
+	op := isolation.Op{Key: int64(k), Kind: isolation.Read}
 	if e.lists {
-		op.Kind = ReadList
+		op.Kind = isolation.ReadList
 	}
 	switch e.draw(5) {
 	case 0, 1:
 		e.value++
-		op.Kind, op.Value = Write, e.value
+		op.Kind, op.Value = isolation.Write, e.value
 		if e.lists {
-			op.Kind = Append
+			op.Kind = isolation.Append
 		}
 		if e.rotate > 0 && e.draw(e.rotate) == 0 {
 			e.keyOf[place] = len(e.data) + e.keys
@@ -153,28 +156,28 @@ func (e *engine) drawOp() Op {
 
 // step executes one operation, all of them if the transaction is serializable.
 func (e *engine) step(c *seat) {
-	if c.txn.Level == Serializable {
+	if c.txn.Level == isolation.Serializable {
 		c.snap = e.tick()
 	}
-	for again := true; again; again = c.txn.Level == Serializable && len(c.todo) > 0 && c.busy {
+	for again := true; again; again = c.txn.Level == isolation.Serializable && len(c.todo) > 0 && c.busy {
 		op := c.todo[0]
 		c.todo = c.todo[1:]
 		e.execute(c, op)
 	}
-	if c.txn.Level == Serializable && c.busy {
+	if c.txn.Level == isolation.Serializable && c.busy {
 		e.settle(c)
 	}
 }
 
-func (e *engine) execute(c *seat, op Op) {
-	if c.txn.Level == ReadCommitted && !op.Same {
+func (e *engine) execute(c *seat, op isolation.Op) {
+	if c.txn.Level == isolation.ReadCommitted && !op.Same {
 		c.snap = e.tick()
 	}
 	col := e.column(int(op.Key))
-	if op.Kind == Write || op.Kind == Append || op.Locked {
+	if op.Kind == isolation.Write || op.Kind == isolation.Append || op.Locked {
 		changed := len(col.times) > 0 && col.times[len(col.times)-1] > c.snap && e.flaw != noFirstWins
 		taken := col.locked != nil && col.locked != c
-		if taken && c.txn.Level != Serializable && e.draw(8) > 0 {
+		if taken && c.txn.Level != isolation.Serializable && e.draw(8) > 0 {
 			c.todo = slices.Insert(c.todo, 0, op) // wait
 			return
 		}
@@ -187,7 +190,7 @@ func (e *engine) execute(c *seat, op Op) {
 			c.held = append(c.held, col)
 		}
 	}
-	if op.Kind == Write || op.Kind == Append {
+	if op.Kind == isolation.Write || op.Kind == isolation.Append {
 		c.mine = append(c.mine, op)
 	} else {
 		e.read(c, col, &op)
@@ -195,7 +198,7 @@ func (e *engine) execute(c *seat, op Op) {
 	c.txn.Ops = append(c.txn.Ops, op)
 }
 
-func (e *engine) read(c *seat, col *column, op *Op) {
+func (e *engine) read(c *seat, col *column, op *isolation.Op) {
 	if e.flaw == lateSnapshot && e.draw(2) == 0 {
 		c.snap = e.tick()
 	}
@@ -266,7 +269,7 @@ func (e *engine) end(c *seat) bool {
 		e.record(c, checkers.Unknown)
 		return true
 	}
-	if e.draw(20) == 0 && len(c.mine) > 0 && c.txn.Level != Serializable {
+	if e.draw(20) == 0 && len(c.mine) > 0 && c.txn.Level != isolation.Serializable {
 		e.abort(c)
 		return false
 	}
@@ -288,7 +291,7 @@ func (e *engine) record(c *seat, o checkers.Outcome) {
 func (e *engine) readAll(session int) {
 	c := &seat{session: session, busy: true}
 	e.next++
-	c.txn = Txn{ID: e.next, Session: session, Level: Serializable, Call: e.tick()}
+	c.txn = isolation.Txn{ID: e.next, Session: session, Level: isolation.Serializable, Call: e.tick()}
 	c.snap = e.clock
 	var keys []int
 	for k := range e.data {
@@ -296,9 +299,9 @@ func (e *engine) readAll(session int) {
 	}
 	slices.Sort(keys)
 	for _, k := range keys {
-		op := Op{Key: int64(k), Kind: Read}
+		op := isolation.Op{Key: int64(k), Kind: isolation.Read}
 		if e.lists {
-			op.Kind = ReadList
+			op.Kind = isolation.ReadList
 		}
 		e.read(c, e.data[k], &op)
 		c.txn.Ops = append(c.txn.Ops, op)

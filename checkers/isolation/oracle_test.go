@@ -1,16 +1,17 @@
-package isolation
+package isolation_test
 
 import (
 	"maps"
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/checkers/isolation"
 )
 
 // possible tries all ways in which a store could have run the transactions, and
 // says whether one gives their answers. It is the slow twin of Check: the levels
 // are written down here a second time, as what a store does.
-func possible(h *History, opt Options) bool {
+func possible(h *isolation.History, opt isolation.Options) bool {
 	var certain, open []int
 	for t := range h.Txns {
 		switch h.Txns[t].Outcome {
@@ -39,8 +40,8 @@ func possible(h *History, opt Options) bool {
 // play is a store at work. A key has the list of all its values: the last is
 // what a register holds.
 type play struct {
-	h     *History
-	opt   Options
+	h     *isolation.History
+	opt   isolation.Options
 	txns  []int
 	at    []int                // by transaction: moments that have passed
 	snaps []map[int64][]uint64 // by transaction: what it relies on, by key
@@ -48,20 +49,20 @@ type play struct {
 	locks map[int64]int        // key to writer, plus one
 }
 
-func (p *play) level(t int) Level {
-	for _, l := range []Level{p.h.Txns[t].Level, p.opt.Level} {
+func (p *play) level(t int) isolation.Level {
+	for _, l := range []isolation.Level{p.h.Txns[t].Level, p.opt.Level} {
 		if l != 0 {
 			return l
 		}
 	}
-	return Serializable
+	return isolation.Serializable
 }
 
 func (p *play) moments(t int) int {
 	switch p.level(t) {
-	case ReadCommitted:
+	case isolation.ReadCommitted:
 		return len(p.statements(t)) + 1
-	case RepeatableRead:
+	case isolation.RepeatableRead:
 		return 2
 	}
 	return 1
@@ -106,8 +107,8 @@ func (p *play) any() bool {
 func (p *play) mayBegin(t int) bool {
 	return !slices.ContainsFunc(p.txns, func(u int) bool {
 		a, b := &p.h.Txns[u], &p.h.Txns[t]
-		first := p.opt.Order == RealTime && a.Return < b.Call ||
-			p.opt.Order == Sessions && a.Session == b.Session && a.Call < b.Call
+		first := p.opt.Order == isolation.RealTime && a.Return < b.Call ||
+			p.opt.Order == isolation.Sessions && a.Session == b.Session && a.Call < b.Call
 		return first && p.at[u] < p.moments(u)
 	})
 }
@@ -116,19 +117,19 @@ func (p *play) moment(t int) bool {
 	ops := p.h.Txns[t].Ops
 	last := p.at[t] == p.moments(t)-1
 	switch l := p.level(t); {
-	case l == ReadCommitted && !last:
+	case l == isolation.ReadCommitted && !last:
 		for _, i := range p.statements(t)[p.at[t]] {
 			if !p.statement(t, i) {
 				return false
 			}
 		}
 		return true
-	case l == ReadCommitted:
+	case l == isolation.ReadCommitted:
 		return p.commit(t)
-	case l == RepeatableRead && !last:
+	case l == isolation.RepeatableRead && !last:
 		p.snaps[t] = maps.Clone(p.data)
 		return true
-	case l == Serializable:
+	case l == isolation.Serializable:
 		p.snaps[t] = maps.Clone(p.data)
 	}
 	for i := range ops { // all against the snapshot
@@ -142,7 +143,7 @@ func (p *play) moment(t int) bool {
 // statement does an operation of a transaction at read committed.
 func (p *play) statement(t, i int) bool {
 	op := &p.h.Txns[t].Ops[i]
-	if op.Kind == Write || op.Kind == Append {
+	if op.Kind == isolation.Write || op.Kind == isolation.Append {
 		if l := p.locks[op.Key]; l != 0 && l != t+1 {
 			return false
 		}
@@ -166,16 +167,16 @@ func (p *play) answer(t, i int, held []uint64) bool {
 	op := &p.h.Txns[t].Ops[i]
 	held = slices.Clone(held)
 	for _, w := range p.h.Txns[t].Ops[:i] {
-		if w.Key == op.Key && (w.Kind == Write || w.Kind == Append) {
+		if w.Key == op.Key && (w.Kind == isolation.Write || w.Kind == isolation.Append) {
 			held = append(held, w.Value)
 		}
 	}
 	switch {
-	case op.Kind == ReadList:
+	case op.Kind == isolation.ReadList:
 		return slices.Equal(held, op.List)
-	case op.Kind == Read && len(held) == 0:
+	case op.Kind == isolation.Read && len(held) == 0:
 		return op.Value == 0
-	case op.Kind == Read:
+	case op.Kind == isolation.Read:
 		return held[len(held)-1] == op.Value
 	}
 	return true
@@ -186,8 +187,8 @@ func (p *play) commit(t int) bool {
 	ops := p.h.Txns[t].Ops
 	for i := range ops {
 		op := &ops[i]
-		writes := op.Kind == Write || op.Kind == Append
-		if (op.Locked || writes && p.level(t) != ReadCommitted) && len(p.snaps[t][op.Key]) != len(p.data[op.Key]) {
+		writes := op.Kind == isolation.Write || op.Kind == isolation.Append
+		if (op.Locked || writes && p.level(t) != isolation.ReadCommitted) && len(p.snaps[t][op.Key]) != len(p.data[op.Key]) {
 			return false
 		}
 		if l := p.locks[op.Key]; writes && l != 0 && l != t+1 {
@@ -196,7 +197,7 @@ func (p *play) commit(t int) bool {
 	}
 	for i := range ops {
 		op := &ops[i]
-		if op.Kind == Write || op.Kind == Append {
+		if op.Kind == isolation.Write || op.Kind == isolation.Append {
 			p.data[op.Key] = append(slices.Clone(p.data[op.Key]), op.Value)
 			delete(p.locks, op.Key)
 		}

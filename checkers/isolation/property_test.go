@@ -1,4 +1,4 @@
-package isolation
+package isolation_test
 
 import (
 	"math/rand/v2"
@@ -10,12 +10,13 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/checkers"
+	"tornpage/checkers/isolation"
 	"tornpage/internal/testtier"
 )
 
 func init() { testtier.Rapid(25) }
 
-var allLevels = []Level{ReadCommitted, RepeatableRead, Serializable}
+var allLevels = []isolation.Level{isolation.ReadCommitted, isolation.RepeatableRead, isolation.Serializable}
 
 // each runs f with a source of choices from a drawn seed, several times: a small
 // history is cheaper than a draw.
@@ -30,37 +31,37 @@ func each(t *testing.T, f func(t *rapid.T, r *rand.Rand)) {
 
 // small draws a history that a slow twin can judge, of an engine that may be
 // wrong, and asks it for levels that may be more than the engine gives.
-func small(r *rand.Rand, lists bool) (*History, Options) {
+func small(r *rand.Rand, lists bool) (*isolation.History, isolation.Options) {
 	h := historyOf(shape{txns: 2 + r.IntN(3), sessions: 2 + r.IntN(3), keys: 1 + r.IntN(3), ops: 1 + r.IntN(3),
 		lists: lists, final: true, levels: allLevels[:1+r.IntN(3)], unknown: 20 * r.IntN(2),
 		flaw: flaw(r.IntN(int(undoForgets) + 1))}, r.IntN)
 	if r.IntN(3) > 0 {
 		for i := range h.Txns {
-			h.Txns[i].Level = Level(r.IntN(4))
+			h.Txns[i].Level = isolation.Level(r.IntN(4))
 		}
 	}
-	return h, Options{Order: Order(r.IntN(3))}
+	return h, isolation.Options{Order: isolation.Order(r.IntN(3))}
 }
 
 // wild draws a history of no engine: each read saw one of the versions that its
 // key has in some order.
-func wild(r *rand.Rand, lists bool) (*History, Options) {
-	h := &History{}
+func wild(r *rand.Rand, lists bool) (*isolation.History, isolation.Options) {
+	h := &isolation.History{}
 	written := make([][]uint64, 2)
 	for id := range int64(2 + r.IntN(3)) {
-		t := Txn{ID: id, Session: int(id), Level: Level(r.IntN(4)), Outcome: checkers.Committed, Call: int64(r.IntN(8))}
+		t := isolation.Txn{ID: id, Session: int(id), Level: isolation.Level(r.IntN(4)), Outcome: checkers.Committed, Call: int64(r.IntN(8))}
 		t.Return = t.Call + int64(r.IntN(8))
 		if r.IntN(8) == 0 {
 			t.Outcome = checkers.Unknown
 		}
 		for range 1 + r.IntN(3) {
-			o := Op{Kind: Read, Key: int64(r.IntN(len(written))), Locked: r.IntN(4) == 0}
+			o := isolation.Op{Kind: isolation.Read, Key: int64(r.IntN(len(written))), Locked: r.IntN(4) == 0}
 			if r.IntN(2) == 0 {
-				o.Kind, o.Locked, o.Value = Write, false, uint64(11+len(written[o.Key]))
+				o.Kind, o.Locked, o.Value = isolation.Write, false, uint64(11+len(written[o.Key]))
 				written[o.Key] = append(written[o.Key], o.Value)
 			}
 			if lists {
-				o.Kind += ReadList - Read
+				o.Kind += isolation.ReadList - isolation.Read
 			}
 			if n := len(t.Ops); n > 0 && r.IntN(2) == 0 {
 				o.Same = plainRead(&o) && plainRead(&t.Ops[n-1])
@@ -69,37 +70,37 @@ func wild(r *rand.Rand, lists bool) (*History, Options) {
 		}
 		h.Txns = append(h.Txns, t)
 	}
-	last := Txn{ID: 99, Session: 99, Outcome: checkers.Committed, Call: 100, Return: 101}
+	last := isolation.Txn{ID: 99, Session: 99, Outcome: checkers.Committed, Call: 100, Return: 101}
 	for k, w := range written {
 		r.Shuffle(len(w), func(i, j int) { w[i], w[j] = w[j], w[i] })
-		last.Ops = append(last.Ops, answered(Op{Kind: Read, Key: int64(k)}, lists, w))
+		last.Ops = append(last.Ops, answered(isolation.Op{Kind: isolation.Read, Key: int64(k)}, lists, w))
 	}
 	for i := range h.Txns {
 		for j, o := range h.Txns[i].Ops {
-			if o.Kind == Read || o.Kind == ReadList {
+			if o.Kind == isolation.Read || o.Kind == isolation.ReadList {
 				h.Txns[i].Ops[j] = answered(o, lists, written[o.Key][:r.IntN(len(written[o.Key])+1)])
 			}
 		}
 	}
 	h.Txns = append(h.Txns, last)
-	return h, Options{Order: []Order{Free, RealTime}[r.IntN(2)]}
+	return h, isolation.Options{Order: []isolation.Order{isolation.Free, isolation.RealTime}[r.IntN(2)]}
 }
 
-func answered(o Op, lists bool, held []uint64) Op {
+func answered(o isolation.Op, lists bool, held []uint64) isolation.Op {
 	if lists {
-		o.Kind, o.List = ReadList, slices.Clone(held)
+		o.Kind, o.List = isolation.ReadList, slices.Clone(held)
 	} else if len(held) > 0 {
 		o.Value = held[len(held)-1]
 	}
 	return o
 }
 
-func requireExact(t *rapid.T, h *History, opt Options) {
+func requireExact(t *rapid.T, h *isolation.History, opt isolation.Options) {
 	want := checkers.Broken
 	if possible(h, opt) {
 		want = checkers.Holds
 	}
-	v := Check(h, opt)
+	v := isolation.Check(h, opt)
 	require.Equal(t, want, v.Result, "%+v\n%v\n%v", opt, v, h)
 }
 
@@ -115,7 +116,7 @@ func TestListsAgainstAllWays(t *testing.T) {
 // The check is exact also where no read gives the order of versions.
 func TestOpenVersionOrderAgainstAllWays(t *testing.T) {
 	each(t, func(t *rapid.T, r *rand.Rand) {
-		h, opt := []func(*rand.Rand, bool) (*History, Options){small, wild}[r.IntN(2)](r, r.IntN(4) == 0)
+		h, opt := []func(*rand.Rand, bool) (*isolation.History, isolation.Options){small, wild}[r.IntN(2)](r, r.IntN(4) == 0)
 		if r.IntN(2) == 0 {
 			h.Txns[len(h.Txns)-1].Ops = nil // the final read
 		}
@@ -126,8 +127,8 @@ func TestOpenVersionOrderAgainstAllWays(t *testing.T) {
 func TestSolverDecidesLongHistories(t *testing.T) {
 	for _, level := range allLevels {
 		h := load(testtier.Pick(500, 2000), false, level)
-		for _, order := range []Order{Free, Sessions, RealTime} {
-			require.Equal(t, checkers.Holds, Check(h, Options{Order: order}).Result, "%v, order %d", level, order)
+		for _, order := range []isolation.Order{isolation.Free, isolation.Sessions, isolation.RealTime} {
+			require.Equal(t, checkers.Holds, isolation.Check(h, isolation.Options{Order: order}).Result, "%v, order %d", level, order)
 		}
 	}
 }
@@ -149,7 +150,7 @@ func TestSingleOperationsAgainstPorcupine(t *testing.T) {
 		for i := range h.Txns {
 			h.Txns[i].Level = 0
 		}
-		if v := Check(h, Options{Level: Serializable, Order: RealTime}); v.Result != checkers.Undecided {
+		if v := isolation.Check(h, isolation.Options{Level: isolation.Serializable, Order: isolation.RealTime}); v.Result != checkers.Undecided {
 			require.Equal(t, want, v.Result, "%v\n%v", v, h)
 		}
 	})
@@ -163,9 +164,9 @@ var columns = porcupine.Model{
 		var keys []int64
 		var parts [][]porcupine.Operation
 		for _, o := range all {
-			i := slices.Index(keys, o.Input.(Op).Key)
+			i := slices.Index(keys, o.Input.(isolation.Op).Key)
 			if i < 0 {
-				i, keys, parts = len(keys), append(keys, o.Input.(Op).Key), append(parts, nil)
+				i, keys, parts = len(keys), append(keys, o.Input.(isolation.Op).Key), append(parts, nil)
 			}
 			parts[i] = append(parts[i], o)
 		}
@@ -173,11 +174,11 @@ var columns = porcupine.Model{
 	},
 	Init: func() any { return []uint64(nil) },
 	Step: func(state, input, _ any) (bool, any) {
-		held, o := state.([]uint64), input.(Op)
+		held, o := state.([]uint64), input.(isolation.Op)
 		switch o.Kind {
-		case Read:
+		case isolation.Read:
 			return len(held) == 0 && o.Value == 0 || len(held) > 0 && held[len(held)-1] == o.Value, state
-		case ReadList:
+		case isolation.ReadList:
 			return slices.Equal(held, o.List), state
 		}
 		return true, append(slices.Clone(held), o.Value)
@@ -187,10 +188,10 @@ var columns = porcupine.Model{
 
 // operations are those that took effect or may have; reads of which nobody
 // heard say nothing.
-func operations(h *History) (all []porcupine.Operation) {
+func operations(h *isolation.History) (all []porcupine.Operation) {
 	for i := range h.Txns {
 		t := &h.Txns[i]
-		read := len(t.Ops) > 0 && (t.Ops[0].Kind == Read || t.Ops[0].Kind == ReadList)
+		read := len(t.Ops) > 0 && (t.Ops[0].Kind == isolation.Read || t.Ops[0].Kind == isolation.ReadList)
 		if len(t.Ops) == 0 || t.Outcome == checkers.Aborted || t.Outcome != checkers.Committed && read {
 			continue
 		}
@@ -202,7 +203,7 @@ func operations(h *History) (all []porcupine.Operation) {
 
 // medium draws the history of a flawless engine, with keys enough for
 // transactions to meet and to miss each other.
-func medium(r *rand.Rand, lists bool, levels []Level, f flaw) *History {
+func medium(r *rand.Rand, lists bool, levels []isolation.Level, f flaw) *isolation.History {
 	return historyOf(shape{txns: 200, sessions: 8, keys: 6, ops: 4, lists: lists, final: true, levels: levels,
 		unknown: 5, rotate: 12, flaw: f}, r.IntN)
 }
@@ -211,9 +212,9 @@ func medium(r *rand.Rand, lists bool, levels []Level, f flaw) *History {
 func TestEnginesHoldTheirLevels(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
-		for _, levels := range [][]Level{allLevels[:1], allLevels[1:2], allLevels[2:], allLevels} {
+		for _, levels := range [][]isolation.Level{allLevels[:1], allLevels[1:2], allLevels[2:], allLevels} {
 			h := medium(r, r.IntN(2) == 0, levels, flawless)
-			v := Check(h, Options{Order: RealTime})
+			v := isolation.Check(h, isolation.Options{Order: isolation.RealTime})
 			require.Equal(t, checkers.Holds, v.Result, "%v: %v\n%v", levels, v, h)
 		}
 	})
@@ -223,14 +224,14 @@ func TestEnginesHoldTheirLevels(t *testing.T) {
 func TestFlawedEnginesAreCaught(t *testing.T) {
 	for _, c := range []struct {
 		flaw   flaw
-		levels []Level
+		levels []isolation.Level
 	}{
 		{staleRead, allLevels}, {dirtyRead, allLevels[:1]}, {noFirstWins, allLevels[1:2]}, {lateSnapshot, allLevels[1:2]}, {undoForgets, allLevels[:2]},
 	} {
 		caught := 0
 		for seed := range uint64(40) {
 			r := rand.New(rand.NewPCG(seed, 1))
-			if Check(medium(r, seed%2 == 0, c.levels, c.flaw), Options{Order: RealTime}).Result == checkers.Broken {
+			if isolation.Check(medium(r, seed%2 == 0, c.levels, c.flaw), isolation.Options{Order: isolation.RealTime}).Result == checkers.Broken {
 				caught++
 			}
 		}
@@ -256,7 +257,7 @@ func TestDamagedReadsAreCaught(t *testing.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		how := rapid.SampledFrom([]string{"dropped", "swapped", "doubled", "made up"}).Draw(t, "damage")
 		h := medium(r, true, allLevels, flawless)
-		var reads []*Op
+		var reads []*isolation.Op
 		for i := range h.Txns[:len(h.Txns)-1] {
 			for j := range h.Txns[i].Ops {
 				if o := &h.Txns[i].Ops[j]; h.Txns[i].Outcome == checkers.Committed && len(o.List) > 1 {
@@ -267,7 +268,7 @@ func TestDamagedReadsAreCaught(t *testing.T) {
 		o := reads[r.IntN(len(reads))]
 		before := slices.Clone(o.List)
 		o.List = damage[how](r, o.List)
-		v := Check(h, Options{Order: RealTime})
+		v := isolation.Check(h, isolation.Options{Order: isolation.RealTime})
 		require.Equal(t, checkers.Broken, v.Result, "%s: %v became %v\n%v", how, before, o.List, h)
 	})
 }
@@ -275,18 +276,18 @@ func TestDamagedReadsAreCaught(t *testing.T) {
 // FuzzParse: no text makes the parser or the check panic, and what parses
 // prints and parses again.
 func FuzzParse(f *testing.F) {
-	f.Add(header + "\nT1 s1 w1=11 r2=12! committed 1..10\nT2 s2 read-committed a3=12 r3=[12,13] unknown 2..\n")
-	f.Add(header + "\nT1 s1 r1=5 w1=6 committed 1..2\nT2 s2 r1=6 w1=5 committed 3..4\n")
+	f.Add(textHeader + "\nT1 s1 w1=11 r2=12! committed 1..10\nT2 s2 read-committed a3=12 r3=[12,13] unknown 2..\n")
+	f.Add(textHeader + "\nT1 s1 r1=5 w1=6 committed 1..2\nT2 s2 r1=6 w1=5 committed 3..4\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		h, err := Parse(text)
+		h, err := isolation.Parse(text)
 		if err != nil {
 			return
 		}
-		again, err := Parse(h.String())
+		again, err := isolation.Parse(h.String())
 		require.NoError(t, err)
 		require.Equal(t, h, again)
-		for _, o := range []Order{Free, Sessions, RealTime} {
-			Check(h, Options{Order: o})
+		for _, o := range []isolation.Order{isolation.Free, isolation.Sessions, isolation.RealTime} {
+			isolation.Check(h, isolation.Options{Order: o})
 		}
 	})
 }

@@ -3,12 +3,14 @@ package db_test
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"tornpage/engine/db"
+	"tornpage/engine/internal/codec"
 )
 
 func drawValues(t *rapid.T, v *db.Values, n int) {
@@ -137,11 +139,12 @@ func FuzzDecode(f *testing.F) {
 	p.Refuse(db.WhyMismatch, "text")
 	p.Values.Add([]byte("held"))
 	f.Add(db.AppendResponse(nil, &p), false)
-	f.Add(db.AppendRequest(nil, &q)[8:], true)
+	valid := db.AppendRequest(nil, &q)
+	f.Add(valid[8:], true)
 	f.Add([]byte("TP"), false)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
 		if seal { // get past the checksum
-			b = db.Sealed(b)
+			b = withBody(valid, b)
 		}
 		var q, q2 db.Request
 		if err := db.DecodeRequest(b, &q); err == nil {
@@ -173,4 +176,9 @@ func BenchmarkCodec(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+// withBody returns a message of the same kind as valid, with another body and the right checksum.
+func withBody(valid, body []byte) []byte {
+	return codec.Seal(slices.Concat(valid[:codec.HeaderSize], body))
 }

@@ -301,12 +301,13 @@ func seedBatch() *db.Batch {
 // accepts is valid, is encoded to what it was, and is no larger than the
 // message.
 func FuzzBatch(f *testing.F) {
-	f.Add(db.AppendBatch(nil, seedBatch()), false)
-	f.Add(db.AppendBatch(nil, seedBatch())[8:], true)
+	valid := db.AppendBatch(nil, seedBatch())
+	f.Add(valid, false)
+	f.Add(valid[8:], true)
 	f.Add([]byte("TP\x01\x03"), false)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
 		if seal {
-			b = db.SealedBatch(b)
+			b = withBody(valid, b)
 		}
 		var got, again db.Batch
 		if err := db.DecodeBatch(b, &got); err != nil {
@@ -329,12 +330,13 @@ func FuzzResults(f *testing.F) {
 	r.Last().More, r.Last().Next = true, []byte("next")
 	r.Add().Fail(db.Errorf(db.CodeUnique, "hint", "text"))
 	r.Last().Outcome = db.Outcome{Status: db.Committed, Token: 5}
-	f.Add(db.AppendResults(nil, &r), false)
-	f.Add(db.AppendResults(nil, &r)[8:], true)
+	valid := db.AppendResults(nil, &r)
+	f.Add(valid, false)
+	f.Add(valid[8:], true)
 	f.Add([]byte{}, false)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
 		if seal {
-			b = db.SealedResults(b)
+			b = withBody(valid, b)
 		}
 		var got, again db.Results
 		if err := db.DecodeResults(b, &got); err != nil {

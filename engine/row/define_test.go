@@ -1,8 +1,11 @@
 package row_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"slices"
 	"strings"
 	"testing"
 
@@ -124,7 +127,7 @@ func FuzzDefinition(f *testing.F) {
 	f.Add([]byte{}, false)
 	f.Fuzz(func(t *testing.T, b []byte, seal bool) {
 		if seal {
-			b = row.Sealed(b)
+			b = definitionWithBody(b)
 		}
 		table, err := row.DecodeTable(b)
 		if err != nil {
@@ -134,4 +137,16 @@ func FuzzDefinition(f *testing.F) {
 		require.NoError(t, table.Validate())
 		require.Equal(t, b, row.AppendTable(nil, table))
 	})
+}
+
+// definitionWithBody puts a valid header, which is the magic, the version and a checksum, before any bytes.
+func definitionWithBody(body []byte) []byte {
+	start := row.AppendTable(nil, accounts())[:4]
+	sum := crc32.Checksum(slices.Concat(start, body), crc32.MakeTable(crc32.Castagnoli))
+	return append(binary.LittleEndian.AppendUint32(start, sum), body...)
+}
+
+func TestDefinitionHeader(t *testing.T) {
+	stored := row.AppendTable(nil, accounts())
+	require.Equal(t, stored, definitionWithBody(stored[8:]))
 }

@@ -165,7 +165,7 @@ func HeapUpdate(m *MTR, floor LSN, u UpdateArgs) {
 	}
 	prefix, suffix := 0, 0
 	if u.Old == u.New && !NeedsImage(u.NewPage.LSN(), floor) {
-		prefix, suffix = sharedEnds(oldT.Data(), newT.Data())
+		prefix, suffix = SharedEnds(oldT.Data(), newT.Data())
 	}
 	flags := u.Flags
 	if prefix > 0 {
@@ -203,8 +203,8 @@ func (m *MTR) setUpdateMain(u UpdateArgs, oldT, newT page.Tuple, flags uint8) {
 	m.SetMain(b[:])
 }
 
-// sharedEnds counts equal bytes at both ends; below minShared they are 0.
-func sharedEnds(a, b []byte) (prefix, suffix int) {
+// SharedEnds counts equal bytes at both ends; below minShared they are 0.
+func SharedEnds(a, b []byte) (prefix, suffix int) {
 	n := min(len(a), len(b))
 	if prefix = sharedPrefix(a[:n], b[:n]); prefix < minShared {
 		prefix = 0

@@ -97,7 +97,7 @@ func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine,
 
 // hook makes an engine report to the watcher that w points to when it opens.
 func (x *Run) hook(cfg *compute.Config, w *oracle.Writer) {
-	cfg.Troubled = x.troubled
+	cfg.Troubled = x.RecordBackgroundError
 	cfg.Published = func(xid uint32, lsn db.Token) { x.Observer.Published(*w, xid, lsn) }
 	cfg.PublishedEarly = func(xid uint32, lsn db.Token) {
 		if !x.Settings.AsyncCommit && !x.Env.SetsAsyncCommit { // nobody asked for it, so the rules of synchronous commits apply
@@ -115,9 +115,9 @@ func (x *Run) hook(cfg *compute.Config, w *oracle.Writer) {
 	}
 }
 
-// troubled records an error of the writer's background work, unless a disk fault caused it
+// RecordBackgroundError records an error of the writer's background work, unless a disk fault caused it
 // or the writer was deposed. The exits check judges why a writer is deposed.
-func (x *Run) troubled(err error) {
+func (x *Run) RecordBackgroundError(err error) {
 	if errors.Is(err, cluster.ErrAnotherRole) || errors.Is(err, engine.ErrFenced) {
 		return
 	}

@@ -1,4 +1,4 @@
-package dbrun
+package dbrun_test
 
 import (
 	"errors"
@@ -9,14 +9,15 @@ import (
 
 	"tornpage/engine/errkind"
 	"tornpage/engine/host"
+	"tornpage/experiments/dbrun"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 )
 
 func TestInjectedIOErrorIsNoBackgroundFailure(t *testing.T) {
-	x := &Run{Run: &run.Run{Recorder: &run.Recorder{}}, Env: &scenario.Env{}}
-	x.troubled(fmt.Errorf("vacuum: %w", host.ErrIO))
-	x.troubled(fmt.Errorf("vacuum: every segment has failed: %w", errkind.Decode(errkind.Encode(host.ErrIO))))
-	x.troubled(errors.New("vacuum: table \"input/output error\" has a wrong checksum"))
+	x := &dbrun.Run{Run: &run.Run{Recorder: &run.Recorder{}}, Env: &scenario.Env{}}
+	x.RecordBackgroundError(fmt.Errorf("vacuum: %w", host.ErrIO))
+	x.RecordBackgroundError(fmt.Errorf("vacuum: every segment has failed: %w", errkind.Decode(errkind.Encode(host.ErrIO))))
+	x.RecordBackgroundError(errors.New("vacuum: table \"input/output error\" has a wrong checksum"))
 	require.Equal(t, []string{"vacuum: table \"input/output error\" has a wrong checksum"}, x.Recorder.BackgroundErrors)
 }

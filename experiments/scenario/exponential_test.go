@@ -1,4 +1,4 @@
-package scenario
+package scenario_test
 
 import (
 	"testing"
@@ -7,13 +7,14 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
 )
 
 func TestExponential(t *testing.T) {
 	const draws = 100_000
 	r, sum, long := host.NewRand(1), time.Duration(0), 0
 	for range draws {
-		d := Exponential(&r, time.Second)
+		d := scenario.Exponential(&r, time.Second)
 		if sum += d; d > 2*time.Second {
 			long++
 		}

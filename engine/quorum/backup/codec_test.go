@@ -1,4 +1,4 @@
-package backup
+package backup_test
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/engine/page"
+	"tornpage/engine/quorum/backup"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 	"tornpage/internal/testtier"
@@ -16,7 +17,7 @@ import (
 func init() { testtier.Rapid(10) }
 
 // slowReach goes from entry to entry as long as some stretch has the next one.
-func slowReach(ends []wal.LSN, logs []Log, from wal.LSN) (at wal.LSN) {
+func slowReach(ends []wal.LSN, logs []backup.Log, from wal.LSN) (at wal.LSN) {
 	at = from
 	for _, end := range ends {
 		if end <= at {
@@ -42,31 +43,31 @@ func TestCover(t *testing.T) {
 		for range rapid.IntRange(1, 20).Draw(t, "entries") {
 			ends = append(ends, ends[len(ends)-1]+wal.LSN(rapid.IntRange(1, 9).Draw(t, "length")))
 		}
-		var logs []Log
+		var logs []backup.Log
 		for range rapid.IntRange(0, 12).Draw(t, "stretches") {
 			from := rapid.IntRange(0, len(ends)-1).Draw(t, "from")
 			to := rapid.IntRange(from, min(from+5, len(ends)-1)).Draw(t, "to")
-			l := Log{From: ends[from], To: ends[to], Upto: ends[to]}
+			l := backup.Log{From: ends[from], To: ends[to], Upto: ends[to]}
 			if to+1 < len(ends) {
 				l.Upto = ends[to+1] - 1 // that much is known of what does not come
 			}
 			logs = append(logs, l)
 		}
 		from := rapid.SampledFrom(ends).Draw(t, "base")
-		chain, reached := Cover(logs, from, ^wal.LSN(0))
+		chain, reached := backup.Cover(logs, from, ^wal.LSN(0))
 		at := from
 		for _, l := range chain {
 			require.LessOrEqual(t, l.From, at)
 			at = l.To
 		}
-		require.Equal(t, at, End(chain, from))
+		require.Equal(t, at, backup.End(chain, from))
 		require.Equal(t, slowReach(ends, logs, from), at)
 		require.GreaterOrEqual(t, reached, at)
 		for _, end := range ends { // nothing that is missing lies below
 			require.False(t, end > at && end <= reached, "%v is not there, and %v is said to be reached", end, reached)
 		}
 		until := rapid.SampledFrom(ends).Draw(t, "until")
-		some, enough := Cover(logs, from, until)
+		some, enough := backup.Cover(logs, from, until)
 		require.LessOrEqual(t, len(some), len(chain))
 		require.Equal(t, min(until, reached) <= enough, true)
 	})
@@ -79,18 +80,18 @@ func TestIndex(t *testing.T) {
 			part uint64
 			slot uint32
 		}
-		x := Index{Next: rapid.Uint32().Draw(t, "next")}
+		x := backup.Index{Next: rapid.Uint32().Draw(t, "next")}
 		want := map[page.ID]place{}
 		id := page.ID{Rel: 1}
 		for i := range rapid.IntRange(0, 100).Draw(t, "pages") {
 			if id.Block += uint32(rapid.IntRange(1, 3).Draw(t, "step")); rapid.IntRange(0, 9).Draw(t, "next relation") == 0 {
 				id = page.ID{Rel: id.Rel + 1}
 			}
-			p := place{uint64(i / PartPages), uint32(i % PartPages)}
+			p := place{uint64(i / backup.PartPages), uint32(i % backup.PartPages)}
 			want[id] = p
 			require.False(t, x.Add(id, p.part, p.slot))
 		}
-		got, err := decodeIndex(x.encode())
+		got, err := backup.DecodeIndex(x.Encode())
 		require.NoError(t, err)
 		require.Equal(t, x, got)
 		for rel := range id.Rel + 2 {
@@ -107,16 +108,16 @@ func TestIndex(t *testing.T) {
 
 // FuzzDecode: other bytes give errors, and what is read is written the same.
 func FuzzDecode(f *testing.F) {
-	x := Index{Next: 7, Runs: []Run{{First: page.ID{Rel: 1, Block: 2}, Count: 3, Slot: 4, Part: 5}}}
-	f.Add(x.encode())
-	f.Add(encodeHistory([]wire.Span{{Epoch: 1, End: 9}, {Epoch: 3}}))
+	x := backup.Index{Next: 7, Runs: []backup.Run{{First: page.ID{Rel: 1, Block: 2}, Count: 3, Slot: 4, Part: 5}}}
+	f.Add(x.Encode())
+	f.Add(backup.EncodeHistory([]wire.Span{{Epoch: 1, End: 9}, {Epoch: 3}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if x, err := decodeIndex(b); err == nil {
-			require.True(t, bytes.Equal(b, x.encode()))
+		if x, err := backup.DecodeIndex(b); err == nil {
+			require.True(t, bytes.Equal(b, x.Encode()))
 			x.Find(page.ID{Rel: 1, Block: 3})
 		}
-		if spans, err := decodeHistory(b); err == nil {
-			require.True(t, bytes.Equal(b, encodeHistory(spans)))
+		if spans, err := backup.DecodeHistory(b); err == nil {
+			require.True(t, bytes.Equal(b, backup.EncodeHistory(spans)))
 		}
 	})
 }

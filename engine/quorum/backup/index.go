@@ -67,7 +67,8 @@ func (x *Index) Find(id page.ID) (part uint64, slot uint32, ok bool) {
 	return r.Part, r.Slot + id.Block - r.First.Block, true
 }
 
-func (x *Index) encode() []byte {
+// Encode returns the body of an index object.
+func (x *Index) Encode() []byte {
 	b := le.AppendUint32(make([]byte, 0, indexHeader+runSize*len(x.Runs)), x.Next)
 	for _, r := range x.Runs {
 		b = le.AppendUint32(b, uint32(r.First.Rel))
@@ -79,7 +80,8 @@ func (x *Index) encode() []byte {
 	return b
 }
 
-func decodeIndex(b []byte) (x Index, err error) {
+// DecodeIndex decodes an index object. At is not set.
+func DecodeIndex(b []byte) (x Index, err error) {
 	if len(b) < indexHeader || (len(b)-indexHeader)%runSize != 0 {
 		return x, fmt.Errorf("%d bytes, want %d and %d for each run", len(b), indexHeader, runSize)
 	}
@@ -102,7 +104,8 @@ func decodeIndex(b []byte) (x Index, err error) {
 	return x, nil
 }
 
-func encodeHistory(spans []wire.Span) (b []byte) {
+// EncodeHistory returns the body of the object that lists a volume's epochs.
+func EncodeHistory(spans []wire.Span) (b []byte) {
 	for _, s := range spans {
 		b = le.AppendUint64(b, s.Epoch)
 		b = le.AppendUint64(b, uint64(s.End))
@@ -110,7 +113,8 @@ func encodeHistory(spans []wire.Span) (b []byte) {
 	return b
 }
 
-func decodeHistory(b []byte) (spans []wire.Span, err error) {
+// DecodeHistory is the inverse of EncodeHistory.
+func DecodeHistory(b []byte) (spans []wire.Span, err error) {
 	if len(b) == 0 || len(b)%16 != 0 {
 		return nil, fmt.Errorf("%d bytes, want 16 for each epoch", len(b))
 	}
@@ -123,6 +127,3 @@ func decodeHistory(b []byte) (spans []wire.Span, err error) {
 	}
 	return spans, nil
 }
-
-// DecodeIndex decodes an index object, for tools that inspect a backup. At is not set.
-func DecodeIndex(b []byte) (Index, error) { return decodeIndex(b) }

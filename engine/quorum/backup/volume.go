@@ -140,7 +140,7 @@ func (v *Volume) snapshots(group uint32, begin string) (list []Snapshot, err err
 
 // PutIndex completes a snapshot.
 func (v *Volume) PutIndex(group uint32, x *Index) error {
-	return v.c.Put(v.index(group)+Snapshot{x.At, v.m.Wall()}.name(), x.encode())
+	return v.c.Put(v.index(group)+Snapshot{x.At, v.m.Wall()}.name(), x.Encode())
 }
 
 // Index gets the index of a snapshot as of an LSN. Two nodes may have made one:
@@ -162,7 +162,7 @@ func (v *Volume) read(group uint32, s Snapshot) (x Index, err error) {
 	if err != nil {
 		return x, err
 	}
-	if x, err = decodeIndex(b); err != nil {
+	if x, err = DecodeIndex(b); err != nil {
 		return x, fmt.Errorf("backup: %s: %w", key, err)
 	}
 	x.At = s.At
@@ -188,7 +188,7 @@ func (v *Volume) Pages(group uint32, r Run) ([]byte, error) {
 // deletes what earlier ones have: it is part of that.
 func (v *Volume) PutHistory(spans []wire.Span) error {
 	key := v.history() + word(spans[len(spans)-1].Epoch)
-	if err := v.c.Put(key, encodeHistory(spans)); err != nil {
+	if err := v.c.Put(key, EncodeHistory(spans)); err != nil {
 		return err
 	}
 	keys, err := v.c.List(v.history(), "")
@@ -214,7 +214,7 @@ func (v *Volume) History() ([]wire.Span, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		spans, err := decodeHistory(b)
+		spans, err := DecodeHistory(b)
 		if err != nil {
 			return nil, fmt.Errorf("backup: %s: %w", last, err)
 		}

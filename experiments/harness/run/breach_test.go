@@ -1,4 +1,4 @@
-package run
+package run_test
 
 import (
 	"testing"
@@ -6,11 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/run"
 )
 
 func TestCrashLoopsAreGroupedByTheirError(t *testing.T) {
-	group := func(what, crashLoop string) Breach {
-		return GroupOf(checkers.Verdict{Check: "progress", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{CrashLoop: crashLoop}})
+	group := func(what, crashLoop string) run.Breach {
+		return run.GroupOf(checkers.Verdict{Check: "progress", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{CrashLoop: crashLoop}})
 	}
 	const client, audit = "worker 1 committed nothing", "the final audit did not finish"
 

@@ -1,10 +1,13 @@
-package run
+package run_test
 
 import (
 	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"tornpage/checkers"
+	"tornpage/experiments/harness/run"
 )
 
 func TestCauseIgnoresHexadecimalNumbers(t *testing.T) {
@@ -17,7 +20,8 @@ func TestCauseIgnoresHexadecimalNumbers(t *testing.T) {
 		"segment-%016x-%016x has been added.": "segment-#-# has been added.",
 	} {
 		for _, n := range []uint32{0x0, 0x7, 0x1234, 0x1a2b, 0xa12b, 0xbeef, 0xfadedace} {
-			assert.Equal(t, want, causeOf(fmt.Sprintf(format, n, n)))
+			verdict := checkers.Verdict{Result: checkers.Broken, What: fmt.Sprintf(format, n, n)}
+			assert.Equal(t, want, run.GroupOf(verdict).Cause)
 		}
 	}
 }

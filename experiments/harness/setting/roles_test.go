@@ -1,4 +1,4 @@
-package setting
+package setting_test
 
 import (
 	"strings"
@@ -9,14 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host"
+	"tornpage/experiments/harness/setting"
 	"tornpage/faults"
 	"tornpage/sim"
 )
 
-func measuredValues(t *testing.T, params, config string) *Values {
+func measuredValues(t *testing.T, params, config string) *setting.Values {
 	p, err := faults.Parse("", "tornpage plan 1\nscenario local/tpcb measure=on "+params+"\nconfig "+config+"\nseed 1\n")
 	require.NoError(t, err)
-	return NewValues(p, nil)
+	return setting.NewValues(p, nil)
 }
 
 func TestDiskRolesInherit(t *testing.T) {
@@ -25,14 +26,14 @@ func TestDiskRolesInherit(t *testing.T) {
 		"wal": {2, 12_500_000}, "data": {1, 100_000_000}, "safekeeper": {3, 12_500_000},
 		"pageserver": {1, 100_000_000}, "volume": {2, 12_500_000},
 	} {
-		disk := ReadRole(v, role).Disk
+		disk := setting.ReadRole(v, role).Disk
 		assert.Equal(t, time.Duration(want[0])*time.Millisecond, disk.MeanSync(), role)
 		assert.Equal(t, want[1], disk.WriteBytes, role)
 		assert.EqualValues(t, 500, disk.WriteIOPS, role)
 	}
-	require.NoError(t, v.Err(Common()))
+	require.NoError(t, v.Err(setting.Common()))
 
-	scaled := ReadRole(measuredValues(t, "", "disk.wal.sync=2ms disk.wal.mbps=10 disk.sync-tail=4 cost.disk=200"), "wal").Disk
+	scaled := setting.ReadRole(measuredValues(t, "", "disk.wal.sync=2ms disk.wal.mbps=10 disk.sync-tail=4 cost.disk=200"), "wal").Disk
 	assert.InEpsilon(t, 4*time.Millisecond, scaled.MeanSync(), 0.001)
 	assert.EqualValues(t, 16*time.Millisecond, scaled.Sync[3])
 	assert.EqualValues(t, 5_000_000, scaled.WriteBytes)
@@ -40,8 +41,8 @@ func TestDiskRolesInherit(t *testing.T) {
 
 // The profile's flush time is an assumption, so it must be possible to replace only that.
 func TestSyncReplacesTheFlushTimeOfGP3(t *testing.T) {
-	assumed := ReadRole(measuredValues(t, "", "disk.profile=gp3"), "wal").Disk
-	stated := ReadRole(measuredValues(t, "", "disk.profile=gp3 disk.sync=2ms"), "wal").Disk
+	assumed := setting.ReadRole(measuredValues(t, "", "disk.profile=gp3"), "wal").Disk
+	stated := setting.ReadRole(measuredValues(t, "", "disk.profile=gp3 disk.sync=2ms"), "wal").Disk
 
 	assert.EqualValues(t, 550*time.Microsecond, assumed.Write[1]+assumed.Barrier[1])
 	assert.Equal(t, 2*time.Millisecond, stated.MeanSync())
@@ -49,15 +50,15 @@ func TestSyncReplacesTheFlushTimeOfGP3(t *testing.T) {
 }
 
 func TestBadFractionsAreRefused(t *testing.T) {
-	for _, setting := range []string{"disk.wal.mbps=fast", "disk.wal.mbps=-1", "disk.mbps=0.0001", "cpu.compute.speed=0", "disk.sync-tail=0.5"} {
-		key, _, _ := strings.Cut(setting, "=")
-		assert.ErrorContains(t, measuredValues(t, "", setting).Err(Common()), key)
+	for _, text := range []string{"disk.wal.mbps=fast", "disk.wal.mbps=-1", "disk.mbps=0.0001", "cpu.compute.speed=0", "disk.sync-tail=0.5"} {
+		key, _, _ := strings.Cut(text, "=")
+		assert.ErrorContains(t, measuredValues(t, "", text).Err(setting.Common()), key)
 	}
 }
 
 func TestCPURoles(t *testing.T) {
 	statement := func(params, config, role string) int64 {
-		return ReadRole(measuredValues(t, params, config), role).Costs[host.WorkStatement]
+		return setting.ReadRole(measuredValues(t, params, config), role).Costs[host.WorkStatement]
 	}
 	alone := statement("clients=1", "cores=1", "compute")
 	assert.Equal(t, alone, statement("clients=8", "cores=8", "compute"))
@@ -78,12 +79,14 @@ func TestStatementCost(t *testing.T) {
 		{"clients=1000", "cpu.statement=40us cpu.connection=3ns", 43 * time.Microsecond},
 		{"sql.protocol=simple", "cpu.statement=40us cpu.plan=10us cost.cpu=200", 100 * time.Microsecond},
 	} {
-		assert.EqualValues(t, c.want, ReadRole(measuredValues(t, c.params, c.config), "compute").Costs[host.WorkStatement], c)
+		assert.EqualValues(t, c.want, setting.ReadRole(measuredValues(t, c.params, c.config), "compute").Costs[host.WorkStatement], c)
 	}
 }
 
 func TestContentionIsCalibratedOrAbsent(t *testing.T) {
-	contention := func(config string) sim.Contention { return Contention(ReadHardware(measuredValues(t, "", config))) }
+	contention := func(config string) sim.Contention {
+		return setting.Contention(setting.ReadHardware(measuredValues(t, "", config)))
+	}
 	calibrated := contention("cores=2")
 	assert.Positive(t, calibrated.Percent)
 	assert.Equal(t, sim.Contention{Percent: calibrated.Percent, Wait: 2 * calibrated.Wait, Recheck: 2 * calibrated.Recheck, InsertAtOnce: true}, contention("cost.cpu=200"))
@@ -92,5 +95,5 @@ func TestContentionIsCalibratedOrAbsent(t *testing.T) {
 
 	hunt, err := faults.Parse("", "tornpage plan 1\nscenario local/tpcb\nconfig costs=calibrated\nseed 1\n")
 	require.NoError(t, err)
-	assert.Zero(t, Contention(ReadHardware(NewValues(hunt, nil))))
+	assert.Zero(t, setting.Contention(setting.ReadHardware(setting.NewValues(hunt, nil))))
 }

@@ -8,7 +8,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/checkers/isolation"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/runner"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
@@ -34,8 +34,7 @@ func appended(t *testing.T, text string) (h *isolation.History) {
 		h = workload.Transactions(d)
 		return d, err
 	}
-	sc, err := experiments.Compose(localdesign.Design(), w)
-	require.NoError(t, err)
+	sc := onLocal(t, w)
 	r, err := sc.Run(p, run.Options{})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%v", r.Verdicts)
@@ -88,4 +87,16 @@ func TestAppendsMeet(t *testing.T) {
 	v := isolation.Check(h, isolation.Options{Order: isolation.RealTime})
 	require.Equal(t, checkers.Broken, v.Result)
 	require.Contains(t, v.Ops, last.ID)
+}
+
+// onLocal composes a workload with the local design. Package experiments would link every other design too.
+func onLocal(t testing.TB, w scenario.Workload) runner.Scenario {
+	catalog, design := runner.NewCatalog(), localdesign.Design()
+	catalog.Accept(w.Settings)
+	catalog.AddDesign(design)
+
+	sc, err := catalog.Compose(design.Name+"/"+w.Name, design, w)
+	require.NoError(t, err)
+	catalog.Find = func(string) (runner.Scenario, error) { return sc, nil }
+	return sc
 }

@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-package trace
+package trace_test
 
 import (
 	"bytes"
@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"tornpage/internal/crash"
+	"tornpage/internal/crash/trace"
 	"tornpage/internal/testtier"
 )
 
@@ -204,7 +205,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func newWorkload(t testing.TB, script string) (*crash.Builder, Workload) {
+func newWorkload(t testing.TB, script string) (*crash.Builder, trace.Workload) {
 	scratch, err := crash.RealPath(t.TempDir())
 	require.NoError(t, err)
 	t.Cleanup(func() { crash.RemoveAll(scratch) })
@@ -217,7 +218,7 @@ func newWorkload(t testing.TB, script string) (*crash.Builder, Workload) {
 	require.NoError(t, crash.Export(b.State, dir, false))
 	program, err := os.Executable()
 	require.NoError(t, err)
-	return b, Workload{Args: []string{"/bin/sh", "-c", "umask 022; " + script}, Env: append(os.Environ(), "PROGRAM="+program),
+	return b, trace.Workload{Args: []string{"/bin/sh", "-c", "umask 022; " + script}, Env: append(os.Environ(), "PROGRAM="+program),
 		WorkDir: dir, Dir: dir, Protected: original, Scratch: scratch, AckDescriptor: 1}
 }
 
@@ -233,7 +234,7 @@ func TestRecord(t *testing.T) {
 			require.NoError(t, err)
 			w.Injector = &crash.Injector{Fault: fault}
 		}
-		result, err := Record(t.Context(), b, w)
+		result, err := trace.Record(t.Context(), b, w)
 		name, _, _ := strings.Cut(filepath.Base(os.Args[0]), " ")
 		stable := strings.NewReplacer(w.Scratch, "SCRATCH", name, "PROGRAM")
 		if err != nil {
@@ -253,7 +254,7 @@ func TestRecord(t *testing.T) {
 
 func TestKindsOfSync(t *testing.T) {
 	b, w := newWorkload(t, `"$PROGRAM" syscalls writes; sync a`)
-	_, err := Record(t.Context(), b, w)
+	_, err := trace.Record(t.Context(), b, w)
 	require.NoError(t, err)
 	var dataOnly []bool
 	for _, o := range b.Ops {
@@ -276,7 +277,7 @@ func BenchmarkMapping(b *testing.B) {
 					initial, _, err := crash.Load(b.Context(), w.Dir)
 					require.NoError(b, err)
 					start := testtier.CPUTime()
-					_, err = Record(b.Context(), initial.Restart(), w)
+					_, err = trace.Record(b.Context(), initial.Restart(), w)
 					require.NoError(b, err)
 					spent += sign * (testtier.CPUTime() - start)
 				}
@@ -289,7 +290,7 @@ func BenchmarkMapping(b *testing.B) {
 func TestUnexplainedChange(t *testing.T) {
 	b, w := newWorkload(t, "echo x >b")
 	require.NoError(t, os.WriteFile(filepath.Join(w.Dir, "a"), make([]byte, 8192), 0o644))
-	_, err := Record(t.Context(), b, w)
+	_, err := trace.Record(t.Context(), b, w)
 	require.ErrorContains(t, err, "the recording does not explain the content at offset 0 of a")
 }
 
@@ -301,7 +302,7 @@ func TestOtherChildrenAreLeftAlone(t *testing.T) {
 	require.NoError(t, finished.Start())
 	require.NoError(t, waiting.Start())
 	b, w := newWorkload(t, "setsid sleep 1000 & echo x >b")
-	result, err := Record(context.Background(), b, w)
+	result, err := trace.Record(context.Background(), b, w)
 	require.NoError(t, err)
 	require.Equal(t, 1, result.Killed)
 	require.EqualError(t, finished.Wait(), "exit status 7")

@@ -1,4 +1,4 @@
-package cache
+package cache_test
 
 import (
 	"testing"
@@ -6,13 +6,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/internal/codec"
+	"tornpage/engine/querycache/internal/cache"
 	"tornpage/engine/querycache/internal/lease"
 )
 
 func FuzzEntry(f *testing.F) {
-	f.Add(codec.Append(nil, &Entry{Tables: []lease.Table{1}, Result: []byte{2}}))
+	f.Add(codec.Append(nil, &cache.Entry{Tables: []lease.Table{1}, Result: []byte{2}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if decoded := new(Entry); codec.Decode(data, decoded) == nil {
+		if decoded := new(cache.Entry); codec.Decode(data, decoded) == nil {
 			require.Equal(t, data, codec.Append(nil, decoded))
 		}
 	})

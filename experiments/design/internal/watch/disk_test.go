@@ -1,4 +1,4 @@
-package watch
+package watch_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host"
+	"tornpage/experiments/design/internal/watch"
 )
 
 // stubDisk is a disk and its one file. during runs inside each sync, which returns syncErr.
@@ -30,7 +31,7 @@ func (s *stubDisk) Sync() error {
 
 func TestWhenAWriteIsDurable(t *testing.T) {
 	durable, stub := "", new(stubDisk)
-	d := Disk{Writing: func(_ *File, b []byte, _ int64) func() {
+	d := watch.Disk{Writing: func(_ *watch.File, b []byte, _ int64) func() {
 		text := string(b)
 		return func() { durable += text }
 	}}

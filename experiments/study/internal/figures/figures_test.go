@@ -1,4 +1,4 @@
-package figures
+package figures_test
 
 import (
 	"testing"
@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
 	"tornpage/sim"
@@ -30,16 +31,16 @@ func TestImagesAreExtrapolatedToTheWholeCycle(t *testing.T) {
 	r := runOf(t, "", l)
 	r.Partial = true
 
-	raw := Point{Metrics: map[string]float64{Throughput: 1000, WALBytes: 1450, ImageBytes: 1000}}
-	require.InDelta(t, 450+80, ForServer(r, raw, l).Metrics[WALBytes], 1)
-	require.Equal(t, 1450.0, raw.Metrics[WALBytes])
+	raw := figures.Point{Metrics: map[string]float64{figures.Throughput: 1000, figures.WALBytes: 1450, figures.ImageBytes: 1000}}
+	require.InDelta(t, 450+80, figures.ForServer(r, raw, l).Metrics[figures.WALBytes], 1)
+	require.Equal(t, 1450.0, raw.Metrics[figures.WALBytes])
 }
 
 func TestUpperBoundOfImagesWithholdsWhatCarriesThem(t *testing.T) {
-	p := Point{Metrics: map[string]float64{NetworkBytes: 1000, DiskBytes: 9000}, Images: Correction{Bytes: 100, More: 400}}
-	withheld := Withheld([]Arm{{Points: []Point{p}}})
-	require.Contains(t, withheld, NetworkBytes)
-	require.NotContains(t, withheld, DiskBytes)
+	p := figures.Point{Metrics: map[string]float64{figures.NetworkBytes: 1000, figures.DiskBytes: 9000}, Images: figures.Correction{Bytes: 100, More: 400}}
+	withheld := figures.Withheld([]figures.Arm{{Points: []figures.Point{p}}})
+	require.Contains(t, withheld, figures.NetworkBytes)
+	require.NotContains(t, withheld, figures.DiskBytes)
 }
 
 // Ten hot pages cost 800 bytes per transaction in a cycle of 100, but only 100 bytes in the real one of 800.
@@ -49,12 +50,12 @@ func TestSmallTablesDoNotCountForEachShortCycle(t *testing.T) {
 	r.Scale = 8
 
 	// A writer and its standby each store the WAL, and one link carries it.
-	copies := Copies(&bench.Measurement{WALBytes: 9000, ImageBytes: 8500, DiskWrites: map[string]uint64{"db": 15_000, "standby": 15_000},
+	copies := figures.Copies(&bench.Measurement{WALBytes: 9000, ImageBytes: 8500, DiskWrites: map[string]uint64{"db": 15_000, "standby": 15_000},
 		Traffic: []sim.Traffic{{From: "db", To: "standby", Bytes: 9100}, {From: "standby", To: "db", Bytes: 200}}})
-	raw := Point{WALCopies: copies, Metrics: map[string]float64{Throughput: 80, CheckpointInterval: 1.25, CheckpointDistance: 0.9,
-		WALBytes: 9000, ImageBytes: 8500, DiskBytes: 30_000, DeviceBytes: 31_000, NetworkBytes: 9300, WriterBytes: 9100}}
+	raw := figures.Point{WALCopies: copies, Metrics: map[string]float64{figures.Throughput: 80, figures.CheckpointInterval: 1.25, figures.CheckpointDistance: 0.9,
+		figures.WALBytes: 9000, figures.ImageBytes: 8500, figures.DiskBytes: 30_000, figures.DeviceBytes: 31_000, figures.NetworkBytes: 9300, figures.WriterBytes: 9100}}
 
-	require.InDeltaMapValues(t, map[string]float64{Throughput: 80, CheckpointInterval: 10, CheckpointDistance: 6.64,
-		WALBytes: 8300, ImageBytes: 7800, DiskBytes: 28_600, DeviceBytes: 29_600, NetworkBytes: 8600, WriterBytes: 8400},
-		ForServer(r, raw, l).Metrics, 0.01)
+	require.InDeltaMapValues(t, map[string]float64{figures.Throughput: 80, figures.CheckpointInterval: 10, figures.CheckpointDistance: 6.64,
+		figures.WALBytes: 8300, figures.ImageBytes: 7800, figures.DiskBytes: 28_600, figures.DeviceBytes: 29_600, figures.NetworkBytes: 8600, figures.WriterBytes: 8400},
+		figures.ForServer(r, raw, l).Metrics, 0.01)
 }

@@ -1,4 +1,4 @@
-package plan
+package plan_test
 
 import (
 	"testing"
@@ -7,12 +7,13 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 	"tornpage/model/estimate"
 )
 
 // planFor plans a server whose survey found TPC-B transactions on so many pages.
-func planFor(t *testing.T, settings, fault string, pages, rate float64) Plan {
+func planFor(t *testing.T, settings, fault string, pages, rate float64) plan.Plan {
 	faulty, err := faults.Parse("", "tornpage plan 1\nscenario study\nseed 0\n"+fault+"\n")
 	require.NoError(t, err)
 	typed := faults.WithValues(describe.Settings("design=local workload=tpcb"), describe.Settings(settings)...)
@@ -26,7 +27,7 @@ func planFor(t *testing.T, settings, fault string, pages, rate float64) Plan {
 		Changed: []estimate.PageGroup{{Pages: pages, Touches: 1, ImageBytes: 8000}},
 		Pages:   pages, Statements: 8, Records: 6, RecordBytes: 450, WriteShare: 1, Rate: rate, Known: true, Ages: true,
 	}
-	p, err := Make(servers, Choices{})
+	p, err := plan.Make(servers, plan.Choices{})
 	require.NoError(t, err)
 	return p
 }

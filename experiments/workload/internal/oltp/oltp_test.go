@@ -11,8 +11,8 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/row"
-	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
@@ -102,8 +102,7 @@ func withDamage(w scenario.Workload, f damage) scenario.Workload {
 
 // failedChecks runs a workload on the local design.
 func failedChecks(t *testing.T, w scenario.Workload, settings string) (failed []string) {
-	sc, err := experiments.Compose(local.Design(), w)
-	require.NoError(t, err)
+	sc := onLocal(t, w)
 	r, err := sc.Run(parsePlan(t, sc.Name, settings), run.Options{})
 	require.NoError(t, err)
 	require.Nil(t, r.Failure)
@@ -196,21 +195,23 @@ func TestEveryRecoveryIsAudited(t *testing.T) {
 }
 
 func TestOversizedCheckedRunsAreRefused(t *testing.T) {
-	for name, settings := range map[string]string{
-		"local/tpcc": "tpcc.warehouses=1000 tpcc.items=100000", "local/sysbench": "keys=100000", "local/ingest": "ingest.rows=1000",
+	for settings, w := range map[string]scenario.Workload{
+		"tpcc.warehouses=1000 tpcc.items=100000": tpcc.Workload(), "keys=100000": sysbench.Workload(), "ingest.rows=1000": ingest.Workload(),
 	} {
-		require.ErrorContains(t, experiments.CheckPlan(parsePlan(t, name, settings)), "tornpage study")
+		sc := onLocal(t, w)
+		require.ErrorContains(t, sc.CheckPlan(parsePlan(t, sc.Name, settings)), "tornpage study")
 	}
 }
 
 // BenchmarkMeasured reports the CPU time of a measured transaction at the default
 // sizes. It includes boot, recovery and the final check, but not the bulk load.
 func BenchmarkMeasured(b *testing.B) {
-	for _, name := range []string{"tpcc", "sysbench", "ingest"} {
-		b.Run(name, func(b *testing.B) {
+	for _, w := range []scenario.Workload{tpcc.Workload(), sysbench.Workload(), ingest.Workload()} {
+		b.Run(w.Name, func(b *testing.B) {
+			sc := onLocal(b, w)
 			var cache bench.DatasetCache
 			run := func(duration string) uint64 {
-				r, err := experiments.Run(parsePlan(b, "local/"+name, "measure=on warmup=0s duration="+duration), run.Options{System: bench.Instruments{Datasets: &cache}})
+				r, err := sc.Run(parsePlan(b, sc.Name, "measure=on warmup=0s duration="+duration), run.Options{System: bench.Instruments{Datasets: &cache}})
 				require.NoError(b, err)
 				require.True(b, r.Green(), "%v %v", r.Failure, r.Verdicts)
 				return bench.StatsOf(r.Stats).Measurement.Commits
@@ -224,4 +225,18 @@ func BenchmarkMeasured(b *testing.B) {
 			b.ReportMetric(float64(commits)/float64(b.N), "txns/op")
 		})
 	}
+}
+
+// onLocal composes a workload with the local design. Package experiments would link every other design too.
+func onLocal(t testing.TB, w scenario.Workload) runner.Scenario {
+	catalog, design := runner.NewCatalog(), local.Design()
+	for _, other := range []scenario.Workload{tpcc.Workload(), sysbench.Workload(), ingest.Workload(), observed.Workload()} {
+		catalog.Accept(other.Settings) // the workloads of a test share one line of settings
+	}
+	catalog.AddDesign(design)
+
+	sc, err := catalog.Compose(design.Name+"/"+w.Name, design, w)
+	require.NoError(t, err)
+	catalog.Find = func(string) (runner.Scenario, error) { return sc, nil }
+	return sc
 }

@@ -1,4 +1,4 @@
-package script
+package script_test
 
 import (
 	"strings"
@@ -7,16 +7,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/pgwire"
+	"tornpage/experiments/workload/internal/script"
 )
 
 // load returns the statements and COPY data that a psql file sends, or its error.
 func load(contents string) string {
-	s, errs := ParseAll("init.sql", contents, Psql)
+	s, errs := script.ParseAll("init.sql", contents, script.Psql)
 	if errs != nil {
 		return errs[0].Error()
 	}
 	var sent []string
-	in := &Interpreter{Exec: func(st Statement) (*pgwire.Result, error) {
+	in := &script.Interpreter{Exec: func(st script.Statement) (*pgwire.Result, error) {
 		sent = append(sent, st.Text+st.CopyData)
 		return nil, nil
 	}}

@@ -1,4 +1,4 @@
-package script
+package script_test
 
 import (
 	"fmt"
@@ -10,14 +10,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/pgwire"
+	"tornpage/experiments/workload/internal/script"
 	"tornpage/experiments/workload/pgrand"
 )
 
 // transcript runs a script against a server that answers every statement with one row.
 func transcript(text string, parameters bool) string {
 	var out strings.Builder
-	in := &Interpreter{Random: pgrand.Client0(7), Parameters: parameters, Sleep: func(d time.Duration) { fmt.Fprintln(&out, "sleep", d) }}
-	in.Exec = func(st Statement) (*pgwire.Result, error) {
+	in := &script.Interpreter{Random: pgrand.Client0(7), Parameters: parameters, Sleep: func(d time.Duration) { fmt.Fprintln(&out, "sleep", d) }}
+	in.Exec = func(st script.Statement) (*pgwire.Result, error) {
 		fmt.Fprintln(&out, ">", st.Text)
 		if parameters {
 			fmt.Fprintf(&out, "%q\n", st.Params)
@@ -25,7 +26,7 @@ func transcript(text string, parameters bool) string {
 		out.WriteString(st.CopyData)
 		return &pgwire.Result{Columns: []string{"n", "word", "none"}, Rows: [][][]byte{{[]byte("007"), []byte("abc"), nil}}}, nil
 	}
-	s, err := Parse("txn.sql", text)
+	s, err := script.Parse("txn.sql", text)
 	if err == nil {
 		err = in.Run(s)
 	}
@@ -58,13 +59,14 @@ func FuzzScript(f *testing.F) {
 }
 
 func TestOversizedScripts(t *testing.T) {
+	const maxStatementBytes, maxErrors = 16 << 20, 10_000
 	half := "'" + strings.Repeat("x", maxStatementBytes/2) + "'"
 	for text, want := range map[string]string{
 		"\nSELECT " + half + "," + half:    "f:2: the line is longer than 16 MiB",
 		"SELECT " + half + ",\n" + half:    "f:1: the statement is longer than 16 MiB",
 		strings.Repeat("\\x\n", maxErrors): "stopped reading after 10000 errors",
 	} {
-		_, errs := ParseAll("f", text, Psql)
+		_, errs := script.ParseAll("f", text, script.Psql)
 		require.ErrorContains(t, errs[len(errs)-1], want)
 	}
 }

@@ -53,8 +53,8 @@ func newChange(name string, further Fault) *Call {
 	return &Call{Name: name, Begins: name + ".begins", Ends: name + ".ends", Faults: Stall | WriteError | further}
 }
 
-// fileCallOf returns the sort of a file system call, or nil if it neither changes nor reads the disk.
-func fileCallOf(args [7]int64) *Call {
+// FileCallOf returns the sort of a file system call, or nil if it neither changes nor reads the disk.
+func FileCallOf(args [7]int64) *Call {
 	switch args[0] {
 	case unix.SYS_OPENAT:
 		if args[3]&(unix.O_CREAT|unix.O_TRUNC) != 0 {

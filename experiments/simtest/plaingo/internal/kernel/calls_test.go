@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-package kernel
+package kernel_test
 
 import (
 	"os"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
 )
 
@@ -35,14 +36,14 @@ func TestEveryChangeIsAPoint(t *testing.T) {
 			if !known { // it has another name on this architecture
 				continue
 			}
-			isPoint := fileCallOf([7]int64{number}) != nil
+			isPoint := kernel.FileCallOf([7]int64{number}) != nil
 			require.NotEqual(t, slices.Contains(changesNothingStored, name), isPoint, name)
 		}
 	})
 
 	t.Run("records", func(t *testing.T) {
-		points := map[string]*Call{
-			"Call": Write, "Store": Store, "Site": Lock, "Listening": Listen, "Dial": Connect, "Segment": Send, "Datagram": Send, "Hangup": Close,
+		points := map[string]*kernel.Call{
+			"Call": kernel.Write, "Store": kernel.Store, "Site": kernel.Lock, "Listening": kernel.Listen, "Dial": kernel.Connect, "Segment": kernel.Send, "Datagram": kernel.Send, "Hangup": kernel.Close,
 		}
 		changesNoConnection := strings.Fields("Idle Output Step Caller Paused Unread Unsupported Deadlock Terminated")
 		for _, list := range matchesIn(t, "process.go", `case (wire\..*):`) {
@@ -52,5 +53,5 @@ func TestEveryChangeIsAPoint(t *testing.T) {
 		}
 	})
 
-	require.Len(t, Calls, len(matchesIn(t, "calls.go", `(?m)^\t(\w+) += (?:&Call|newChange)`)), "each call is listed in Calls")
+	require.Len(t, kernel.Calls, len(matchesIn(t, "calls.go", `(?m)^\t(\w+) += (?:&Call|newChange)`)), "each call is listed in Calls")
 }

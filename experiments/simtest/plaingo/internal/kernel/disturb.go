@@ -77,7 +77,7 @@ func (p *Process) afterFault(f Fault, release func()) {
 
 // fileCall carries out a file system call, with its marks and faults. It blocks meanwhile.
 func (p *Process) fileCall(goroutine int64, caller string, args [7]int64, data []byte) (result int64, out []byte) {
-	call := fileCallOf(args)
+	call := FileCallOf(args)
 	if call == nil {
 		return p.fs.CallFrom(caller, args, data)
 	}

@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-package kernel
+package kernel_test
 
 import (
 	"maps"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )
@@ -125,7 +126,8 @@ func TestRetryStormIsSlowedDown(t *testing.T) {
 	require.Contains(t, notice, "retry storm")
 	failures, err := strconv.Atoi(count)
 	require.NoError(t, err)
-	require.InDelta(t, failureBurst+int(time.Second/failureInterval), failures, 10)
+	const burst, perSecond = 100, 100
+	require.InDelta(t, burst+perSecond, failures, 10)
 }
 
 func TestStallsNameTheGoroutineAndReplay(t *testing.T) {
@@ -138,9 +140,9 @@ func TestStallsNameTheGoroutineAndReplay(t *testing.T) {
 		"fill":         `^runaway disk use: its files hold more than 48 MiB` + inMain + `fillDisk`,
 	} {
 		t.Run(command, func(t *testing.T) {
-			monitor := &Monitor{MemoryLimit: 48 << 20}
+			monitor := &kernel.Monitor{MemoryLimit: 48 << 20}
 			if command == "busy" || command == "hang" {
-				monitor = &Monitor{LoopLimit: 300 * time.Millisecond}
+				monitor = &kernel.Monitor{LoopLimit: 300 * time.Millisecond}
 			}
 			run := func() *world {
 				w := newWorld(t, 1, command)
@@ -149,7 +151,7 @@ func TestStallsNameTheGoroutineAndReplay(t *testing.T) {
 			}
 			first, again := run(), run()
 			require.Regexp(t, want, first.exit.Message)
-			require.Equal(t, Crashed, first.exit.Kind)
+			require.Equal(t, kernel.Crashed, first.exit.Kind)
 			require.Equal(t, []string{first.exit.Message, first.log}, []string{again.exit.Message, again.log})
 			require.Equal(t, first.Event(), again.Event(), "both runs stop at the same event")
 		})

@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-package kernel
+package kernel_test
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/experiments/simtest/plaingo/internal/wire"
@@ -26,7 +27,7 @@ import (
 var buildProbe = sync.OnceValues(func() (*os.File, error) {
 	toolchain, err := overlay.Open(context.Background())
 	if err == nil {
-		err = SelfTest(context.Background(), toolchain)
+		err = kernel.SelfTest(context.Background(), toolchain)
 	}
 	if err != nil {
 		return nil, err
@@ -37,17 +38,17 @@ var buildProbe = sync.OnceValues(func() (*os.File, error) {
 // world runs testdata/probe on the machines "a" and "b".
 type world struct {
 	*sim.World
-	config  Config
+	config  kernel.Config
 	log     string
-	exit    Exit     // of the process that ended last
-	process *Process // that started last
+	exit    kernel.Exit     // of the process that ended last
+	process *kernel.Process // that started last
 }
 
 func newWorld(t *testing.T, seed uint64, commands ...string) *world {
 	testtier.FullOnly(t)
 	probe, err := buildProbe()
 	require.NoError(t, err)
-	w := &world{config: Config{Executable: probe, Env: Environment(), Monitor: &Monitor{}}}
+	w := &world{config: kernel.Config{Executable: probe, Env: kernel.Environment(), Monitor: &kernel.Monitor{}}}
 	config := sim.Config{Seed: seed, Log: func(_ time.Duration, _, line string) { w.log += line + "\n" }}
 	for i, command := range commands {
 		name := "ab"[i : i+1]
@@ -56,7 +57,7 @@ func newWorld(t *testing.T, seed uint64, commands ...string) *world {
 		config.Hosts = append(config.Hosts, sim.Host{Name: name, Machine: name, Boot: func(m host.Machine) {
 			c := w.config
 			c.Args, c.FS = append([]string{"probe"}, strings.Split(command, "\t")...), vfs.Config{Disk: m.Disk("disk"), Ext4: c.FS.Ext4}
-			w.exit = Run(m, c, func(p *Process) { w.process = p })
+			w.exit = kernel.Run(m, c, func(p *kernel.Process) { w.process = p })
 		}})
 	}
 	w.World, err = sim.New(config)
@@ -111,7 +112,7 @@ func TestWhatSurvivesACrash(t *testing.T) {
 }
 
 func TestPreemptionFindsALostUpdate(t *testing.T) {
-	outcomes := func(s Schedule) map[string]bool {
+	outcomes := func(s kernel.Schedule) map[string]bool {
 		seen := map[string]bool{}
 		for seed := range uint64(15) {
 			w := newWorld(t, seed, "race")
@@ -120,9 +121,9 @@ func TestPreemptionFindsALostUpdate(t *testing.T) {
 		}
 		return seen
 	}
-	require.Equal(t, map[string]bool{"3\n": true}, outcomes(Schedule{}))
-	require.Contains(t, outcomes(Schedule{Order: wire.OrderRandom, Preempt: 2}), "2\n")
-	require.Contains(t, outcomes(Schedule{Order: wire.OrderPriority, Preempt: 2}), "2\n")
+	require.Equal(t, map[string]bool{"3\n": true}, outcomes(kernel.Schedule{}))
+	require.Contains(t, outcomes(kernel.Schedule{Order: wire.OrderRandom, Preempt: 2}), "2\n")
+	require.Contains(t, outcomes(kernel.Schedule{Order: wire.OrderPriority, Preempt: 2}), "2\n")
 }
 
 func TestSkewAndPause(t *testing.T) {
@@ -142,14 +143,14 @@ func TestSignals(t *testing.T) {
 }
 
 func TestEnds(t *testing.T) {
-	for name, want := range map[string]Exit{
-		"poll":        {Exited, `^exit status 0$`, "", false},
-		"raise":       {Exited, `^signal: terminated$`, "", false},
-		"spin":        {Crashed, `^endless loop: ran for 200ms of CPU time without blocking.*\ngoroutine 101\n  in .*`, "", false},
-		"unsupported": {Unsupported, `(?s)^a made a system call that is not simulated: memfd_create .*probe/main.go:\d+.*DisabledSyscalls`, "", false},
-		"exec":        {Unsupported, `(?s)^a tried to start a process.*os.StartProcess.*another Server`, "", false},
-		"deadlock":    {Crashed, `^deadlock: all goroutines are blocked\n1 goroutine \[sync.Mutex.Lock\]\n  in main.*\n1 goroutine \[select\]\n  in main`, "", false},
-		"panic":       {Crashed, `^assignment to entry in nil map\n  in main\..* at main.go:\d+`, "last words\nprinted by the runtime\npanic: ", false},
+	for name, want := range map[string]kernel.Exit{
+		"poll":        {kernel.Exited, `^exit status 0$`, "", false},
+		"raise":       {kernel.Exited, `^signal: terminated$`, "", false},
+		"spin":        {kernel.Crashed, `^endless loop: ran for 200ms of CPU time without blocking.*\ngoroutine 101\n  in .*`, "", false},
+		"unsupported": {kernel.Unsupported, `(?s)^a made a system call that is not simulated: memfd_create .*probe/main.go:\d+.*DisabledSyscalls`, "", false},
+		"exec":        {kernel.Unsupported, `(?s)^a tried to start a process.*os.StartProcess.*another Server`, "", false},
+		"deadlock":    {kernel.Crashed, `^deadlock: all goroutines are blocked\n1 goroutine \[sync.Mutex.Lock\]\n  in main.*\n1 goroutine \[select\]\n  in main`, "", false},
+		"panic":       {kernel.Crashed, `^assignment to entry in nil map\n  in main\..* at main.go:\d+`, "last words\nprinted by the runtime\npanic: ", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 1, name)
@@ -183,7 +184,7 @@ func TestSandbox(t *testing.T) {
 }
 
 func TestDifferenceNamesTheGoroutine(t *testing.T) {
-	var monitor Monitor
+	var monitor kernel.Monitor
 	rerun := func(command string) func() {
 		return func() {
 			w := newWorld(t, 1, command)

@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-package kernel
+package kernel_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
 )
 
@@ -28,7 +29,7 @@ func TestPausesDoNotDependOnCodeLayout(t *testing.T) {
 		defer probe.Close()
 
 		w.config.Executable = probe
-		w.config.Holds = Holds{Goroutine: time.Microsecond, Allowed: func() bool { return true }, Began: func(string) {}}
+		w.config.Holds = kernel.Holds{Goroutine: time.Microsecond, Allowed: func() bool { return true }, Began: func(string) {}}
 		logs = append(logs, w.finish(t).log)
 	}
 

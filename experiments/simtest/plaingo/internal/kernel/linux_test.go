@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-package kernel
+package kernel_test
 
 import (
 	"flag"
@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/internal/testtier"
 )
 
@@ -82,7 +83,7 @@ func TestMatchesLinux(t *testing.T) {
 			want := l.run(t, name)
 			for order := range 3 {
 				w := newWorld(t, 1, name)
-				w.config.Schedule = Schedule{Order: order, Preempt: 3 * order}
+				w.config.Schedule = kernel.Schedule{Order: order, Preempt: 3 * order}
 				require.Equal(t, want, w.finish(t).log, w.exit.Message)
 			}
 		})

@@ -1,4 +1,0 @@
-package wal
-
-// SharedEnds is sharedEnds, for tests.
-var SharedEnds = sharedEnds
