@@ -59,6 +59,7 @@ func TestFilesOfReleases(t *testing.T) {
 		"441eca5f": {"ndb-threads.plan", "failover-quiet.plan", "streaming-long.plan"},
 		"869e28fd": {"indexed-standby.plan", "indexed-quorum.plan"},
 		"e7da6164": {"commit-delay.plan", "rebuild-quorum.plan"},
+		"ec9d13ea": {"one-zone.plan"},
 	} {
 		t.Run(release, func(t *testing.T) { checkReleasedFiles(t, release, plans...) })
 	}
