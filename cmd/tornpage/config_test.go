@@ -51,6 +51,7 @@ func TestSetTakesWhatAFileTakes(t *testing.T) {
 		"--set disk.cache=24GB":            "disk.cache=3145728",
 		"--config cloud-gp3":               "disk.iops=12000",
 	} {
+		require.NoError(t, os.RemoveAll("plans")) // a study replaces no plan
 		_, stderr := expectExit(t, app.ExitClean, command+flags)
 		require.Contains(t, fileText(t, "plans/arm1-seed1.plan"), want, flags)
 		require.NotContains(t, stderr, "ignored", flags)
@@ -99,6 +100,7 @@ func TestCommandLineReplacesTheFile(t *testing.T) {
 		{"full_page_writes = off", "--set protection=copy-on-write --set full_page_writes=on", "fpw=on", "fpw=off"},
 	} {
 		require.NoError(t, os.WriteFile("a.conf", []byte(c.file), 0o644))
+		require.NoError(t, os.RemoveAll("plans")) // a study replaces no plan
 		expectExit(t, app.ExitClean, command+c.flags)
 
 		plan := fileText(t, "plans/arm1-seed1.plan")

@@ -30,15 +30,15 @@ func TestDatabaseThatNeverStartsIsNotDurable(t *testing.T) {
 
 func TestRunWithoutWritesIsNotDurable(t *testing.T) {
 	const args = " local/register --set writes=0 --set ops=20 --no-faults"
-	stdout, _ := expectExit(t, app.ExitClean, "run"+args)
+	stdout, _ := expectExit(t, app.ExitUnknown, "run"+args)
 	require.NotRegexp(t, "durable|synced", stdout)
 
-	stdout, _ = expectExit(t, app.ExitClean, "run --verbose"+args)
+	stdout, _ = expectExit(t, app.ExitUnknown, "run --verbose"+args)
 	require.Regexp(t, `durable +0 writes\n`, stdout)
-	stdout, _ = expectExit(t, app.ExitClean, "run --json"+args)
+	stdout, _ = expectExit(t, app.ExitUnknown, "run --json"+args)
 	require.Regexp(t, `"check": "synced",\s+"result": "holds",\s+"what": "nothing to check",\s+"judged": \{\s+"count": 0,\s+"unit": "commit"`, stdout)
 
-	stdout, stderr := expectExit(t, app.ExitClean, "hunt --seeds 2 --verbose"+args)
+	stdout, stderr := expectExit(t, app.ExitUnknown, "hunt --seeds 2 --verbose"+args)
 	require.Regexp(t, `linear +\d+ operations in 2 of 2 seeds\n`, stdout)
 	require.Contains(t, stderr, "checks that no seed exercised: checkpoints, durable, rows, synced")
 }

@@ -186,8 +186,8 @@ func TestDemandsThatCannotBeChecked(t *testing.T) {
 		assert.Contains(t, stderr, message, line)
 	}
 
-	_, stderr := expectExit(t, app.ExitClean, "run local/bank --no-faults --set ops=8 --set demand=linearizable")
-	assert.Contains(t, stderr, "the run did not test demand=linearizable")
+	stdout, _ := expectExit(t, app.ExitUnknown, "run local/bank --no-faults --set ops=8 --set demand=linearizable")
+	assert.Contains(t, stdout, "demand=linearizable was not tested")
 }
 
 func TestHuntsDrawNoSettingsThatContradictADemand(t *testing.T) {
@@ -198,13 +198,15 @@ func TestHuntsDrawNoSettingsThatContradictADemand(t *testing.T) {
 		"streaming/bank --set standby.promote=on",
 		"ndb/register --set demand=durable-failover",
 	} {
-		expectExit(t, app.ExitClean, "hunt "+hunt+" --strategy correlated --seeds 5 --set ops=20")
+		// So few seeds may have no failover, but none of them may fail or be refused.
+		stdout, stderr, _ := call(strings.Fields("hunt " + hunt + " --strategy correlated --seeds 5 --set ops=20")...)
+		require.Regexp(t, `^\S+ 5 seeds from 1, (clean|inconclusive \(demand=durable-failover was not tested\)): `, stdout, stderr)
 	}
 }
 
 func TestFailoverBeforeAnyCommitTestsNothing(t *testing.T) {
 	withPlan(t, "tornpage plan 1\nscenario failover/register\nconfig demand=durable-failover\nseed 1\nat 1ms for 300ms kill db\n")
-	stdout, _ := expectExit(t, app.ExitClean, "run mine.plan")
+	stdout, _ := expectExit(t, app.ExitUnknown, "run mine.plan")
 	require.Contains(t, stdout, "durable-failover: not tested")
 }
 

@@ -58,13 +58,8 @@ func TestHuntThatTestsNothing(t *testing.T) {
 
 func TestTimeLimitBeforeTheFirstSeed(t *testing.T) {
 	t.Chdir(t.TempDir())
-
-	stdout, stderr, code := call("hunt", "local/register", "--for", "1ns")
-
-	require.Equal(t, app.ExitUnknown, code)
-	require.Empty(t, stdout)
-	require.Contains(t, stderr, "no seed finished within the time limit, so nothing was tested")
-	require.Contains(t, stderr, "give --for more than 1ns, or use --seeds instead")
+	stdout, _ := expectExit(t, app.ExitClean, "hunt local/register --for 1ns")
+	require.Contains(t, stdout, "1 seed from 1, clean", "a time limit only keeps later seeds from starting")
 }
 
 func TestResumedHuntKeepsItsCSV(t *testing.T) {

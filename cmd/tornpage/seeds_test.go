@@ -60,19 +60,19 @@ func TestSeedsSummarizeTheirSingleRuns(t *testing.T) {
 func TestSeedsReportEachDemand(t *testing.T) {
 	withPlan(t, localPlan+"config demand=linearizable,durable-disk-loss\n")
 	check := func(line string) {
-		stdout, stderr := expectExit(t, app.ExitClean, line)
+		stdout, stderr := expectExit(t, app.ExitUnknown, line)
 		require.Contains(t, stdout, "demanded linearizable: held in 4 of 4 seeds\n", line)
 		require.Contains(t, stdout, "demanded durable-disk-loss: not tested in 4 of 4 seeds\n", line)
-		require.Contains(t, stderr, "no seed tested demand=durable-disk-loss", line)
+		require.Contains(t, stderr, "demand=durable-disk-loss was not tested", line)
 	}
 	check("run mine.plan --seeds 4")
 
-	expectExit(t, app.ExitClean, "hunt mine.plan --seeds 2 --resume mine.hunt --csv seeds.csv")
+	expectExit(t, app.ExitUnknown, "hunt mine.plan --seeds 2 --resume mine.hunt --csv seeds.csv")
 	check("hunt mine.plan --seeds 4 --resume mine.hunt --csv seeds.csv")
 	require.Equal(t, slices.Repeat([]string{"not tested"}, 4), seedColumn(t, "demand_durable-disk-loss"))
 
-	expectExit(t, app.ExitClean, "hunt mine.plan --seeds 4 --shard 1/2 --resume 1.shard")
-	expectExit(t, app.ExitClean, "hunt mine.plan --seeds 4 --shard 2/2 --resume 2.shard")
+	expectExit(t, app.ExitUnknown, "hunt mine.plan --seeds 4 --shard 1/2 --resume 1.shard")
+	expectExit(t, app.ExitUnknown, "hunt mine.plan --seeds 4 --shard 2/2 --resume 2.shard")
 	check("merge 1.shard 2.shard")
 
 	stdout, _ := expectExit(t, app.ExitViolation, "hunt mine.plan --seeds 4 --shrink 0 --set synchronous-commit=off")
