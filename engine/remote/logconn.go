@@ -162,11 +162,15 @@ func (h *logHost) sendRecords(r *reading, b []byte) {
 }
 
 // batch is the longest run of whole records at the start of b within maxBatch
-// bytes, and at least one record. The log is checked: lengths are right.
+// bytes, and at least one record. If a disk has lost the end of the log, a reader may ask
+// for the middle of a newer record. It then gets bytes that it rejects.
 func batch(b []byte) []byte {
 	n := 0
 	for n < len(b) {
 		next := n + pad(le.Uint32(b[n:]))
+		if next <= n || next > len(b) {
+			return b[:min(len(b), maxBatch)]
+		}
 		if next > maxBatch && n > 0 {
 			break
 		}

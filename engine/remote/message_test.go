@@ -143,3 +143,12 @@ func TestChainRunning(t *testing.T) {
 	require.EqualValues(t, 100, c.state().Next)
 	require.Error(t, c.check(record(&chain{pos: wal.Position{Prev: 1}}, 3), nil))
 }
+
+// The middle of a record may look like a record of no length, or like one beyond the end of the log.
+func TestBatchFromTheMiddleOfARecord(t *testing.T) {
+	for _, length := range []uint32{0, 1000} {
+		b := make([]byte, 64)
+		le.PutUint32(b, length)
+		require.Equal(t, b, batch(b))
+	}
+}
