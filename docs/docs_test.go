@@ -25,12 +25,16 @@
 //	<!-- end -->
 //
 // The template gets the command's JSON, or its plain output if the command ends with "# text".
-// In place of a command, a figure can name a page whose tables it summarizes. The soak fails if a
+// An argument with a * stands for the first file that matches, such as the bundle of whichever seed failed.
+// In place of a command, a figure can name a page that it summarizes. The soak fails if a
 // figure is stale. One that is marked "slow figure" is checked only by ".ci/soak figures".
 // These commands regenerate the cheap figures, and one slow figure:
 //
 //	go test ./docs -run TestFigures -rewrite
 //	go test ./docs -timeout 0 -run TestFigures/claims.md/claims-rds -slow -rewrite
+//
+// A figure must not need a lucky seed. Let its command hunt several seeds, or save its plan in a file
+// for which a test calls reseed.File. Its template must fail if the output lacks what the page describes.
 package docs_test
 
 import (
@@ -45,6 +49,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -165,11 +170,31 @@ func anchors(page string) (all []string) {
 	return all
 }
 
+// commandDir holds the command that the tests share. It is empty until one of them has built it.
+var commandDir string
+
+func TestMain(m *testing.M) {
+	m.Run()
+	if commandDir != "" {
+		_ = os.RemoveAll(commandDir)
+	}
+}
+
+var buildCommandOnce = sync.OnceValues(func() (output []byte, err error) {
+	if commandDir, err = os.MkdirTemp("", "tornpage-docs-"); err != nil {
+		return nil, err
+	}
+	return exec.Command("go", "build", "-o", filepath.Join(commandDir, "tornpage.exe"), "tornpage/cmd/tornpage").CombinedOutput()
+})
+
+// buildCommand returns the path of the command tornpage. Only the full tier, -rewrite and -slow build it.
 func buildCommand(t *testing.T) string {
-	binary := filepath.Join(t.TempDir(), "tornpage.exe")
-	out, err := exec.Command("go", "build", "-o", binary, "tornpage/cmd/tornpage").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return binary
+	if !*rewrite && !*slow {
+		testtier.FullOnly(t)
+	}
+	output, err := buildCommandOnce()
+	require.NoError(t, err, "%s", output)
+	return filepath.Join(commandDir, "tornpage.exe")
 }
 
 // saveFile writes a code block that is opened with "file=NAME" into dir.
@@ -180,7 +205,6 @@ func saveFile(t *testing.T, dir string, block []string) {
 }
 
 func TestCommands(t *testing.T) {
-	testtier.FullOnly(t)
 	binary := buildCommand(t)
 	for name, text := range readPages(t) {
 		t.Run(filepath.Base(name), func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -17,8 +18,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"tornpage/internal/testtier"
 )
 
 var (
@@ -32,6 +31,7 @@ var (
 	//	<!-- end -->
 	figureBlock    = regexp.MustCompile(`(?ms)^<!-- (slow )?figure ([a-z-]+):\s(.*?) -->\n(.*?)^<!-- end -->$`)
 	figureMark     = regexp.MustCompile(`(?m)^<!-- *(slow|figure)`)
+	filePattern    = regexp.MustCompile(`\S+/\*\S*`)
 	statementStart = regexp.MustCompile(`^ *([\d.]+[µm]?s +)?`)
 	worstCase      = regexp.MustCompile(`worst ratio \(.*\):`)
 )
@@ -96,9 +96,6 @@ func TestFigureMarks(t *testing.T) {
 // TestFigures runs the commands of each figure and compares the result with the page.
 // Its subtests are named PAGE/FIGURE, such as designs.md/failures.
 func TestFigures(t *testing.T) {
-	if !*rewrite && !*slow {
-		testtier.FullOnly(t)
-	}
 	binary, templates := buildCommand(t), figureTemplates(t)
 	for name, text := range readTree(t, ".md") {
 		figures := figureBlock.FindAllStringSubmatch(text, -1)
@@ -156,6 +153,7 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 			continue
 		}
 
+		o.Command = expandPatterns(t, dir, o.Command)
 		e := parseExample(t, o.Command, "")
 		wantsText := slices.Contains(e.args, "--markdown") || strings.HasSuffix(o.Command, " # text")
 		o.Command = strings.TrimSuffix(o.Command, " # text")
@@ -181,6 +179,16 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		outputs = append(outputs, o)
 	}
 	return outputs
+}
+
+// expandPatterns replaces each file pattern of a command by the first file in dir that matches it.
+func expandPatterns(t *testing.T, dir, command string) string {
+	return filePattern.ReplaceAllStringFunc(command, func(pattern string) string {
+		files, err := fs.Glob(os.DirFS(dir), pattern)
+		require.NoError(t, err)
+		require.NotEmpty(t, files, "no file matches %s in: %s", pattern, command)
+		return files[0]
+	})
 }
 
 // replaceFigure reads the page again, so that edits made during a long run are kept.

@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"tornpage/internal/testtier"
 )
 
 var (
@@ -32,9 +30,6 @@ type operation struct {
 
 // TestHistoryPictures draws the histories of porcupine.md. "tornpage check" decides which operation is red.
 func TestHistoryPictures(t *testing.T) {
-	if !*rewrite {
-		testtier.FullOnly(t)
-	}
 	binary := buildCommand(t)
 
 	for _, c := range []struct{ name, title, reason string }{

@@ -11,13 +11,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/internal/testtier"
+	"tornpage/internal/reseed"
 )
 
 // incident is one entry of incidents.md: a plan in the folder incidents, and a variant that prevents its symptom.
 type incident struct {
-	name     string
-	exitCode int
+	name  string
+	fails bool // whether the plan fails a check
 	// symptoms are patterns that the plan's output must match. The page quotes the matches.
 	// The variant's output must not match the first one.
 	symptoms []string
@@ -36,23 +36,25 @@ const commitStall = `Commits stalled (for|\d+ times)` + becauseOf
 // cause matches the line of a failure report.
 const cause = `(?P<quoted>cause: .*?) (unsafe|note|expected|also|timeline)\b`
 
+var incidentHeader = regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|decisive:|fix:|-|\+|outcome:) .+\n)*`)
+
 var incidents = []incident{{
-	name: "async-failover", exitCode: 1,
+	name: "async-failover", fails: true,
 	symptoms: []string{`\d+ asynchronous commits \(spanning \S+\) were lost in a failover`, cause},
 	variant:  "standby.sync=on",
 	results:  []string{commitStall, `durable-failover: held`},
 }, {
-	name: "cancelled-wait", exitCode: 1,
+	name: "cancelled-wait", fails: true,
 	symptoms: []string{`\d+ acknowledged commits? w\w+ lost in a failover`, cause},
 	variant:  "the cancel step removed",
 	results:  []string{`\d+ writes? timed out`, `durable-failover: held`},
 }, {
-	name: "torn-by-kill", exitCode: 1,
+	name: "torn-by-kill", fails: true,
 	symptoms: []string{`db fails to start: checksum mismatch in page \d+`, `Its write to \S+ ends in the middle of page \d+`, cause},
 	variant:  "fpw=on",
 	results:  []string{`torn by the kill at \S+ and restored from its image in the WAL`},
 }, {
-	name: "long-fork", exitCode: 1,
+	name: "long-fork", fails: true,
 	symptoms: []string{`Long fork: the replica db2 and the writer db show two commits in opposite orders`, cause},
 	variant:  "streaming.like=strict",
 	results:  []string{`consistent-prefix: held`},
@@ -82,14 +84,14 @@ var incidents = []incident{{
 	variant:  "ndb.mgm-nodes=2",
 	results:  []string{`The other servers acknowledged a write without d1`},
 }, {
-	name: "stale-cache", exitCode: 1,
+	name: "stale-cache", fails: true,
 	symptoms: []string{`Stale read of key \d+ through proxy1: [^.]+`, cause},
 	variant:  "cache.mode=safe and cache.proxies=1",
 	results:  []string{`Reads stalled` + becauseOf, `linearizable: held`},
 }}
 
 // TestIncidents replays each incident and its variant, and compares the page with their outputs.
-// Small changes to the engine move the numbers, so only the full tier compares those, as with the figures.
+// With -rewrite, it finds a new seed for a plan that no longer shows its symptoms.
 func TestIncidents(t *testing.T) {
 	files, err := filepath.Glob("incidents/*.plan")
 	require.NoError(t, err)
@@ -98,12 +100,18 @@ func TestIncidents(t *testing.T) {
 	binary := buildCommand(t)
 	for _, in := range incidents {
 		t.Run(in.name, func(t *testing.T) {
-			file := readText(t, "incidents/"+in.name+".plan")
-			header := regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|decisive:|fix:|-|\+|outcome:) .+\n)*`).FindStringSubmatch(file)
+			file := "incidents/" + in.name + ".plan"
+			header := incidentHeader.FindStringSubmatch(readText(t, file))
 			require.NotNil(t, header, "a plan starts with its title, which the playground shows, and its source")
-			plan := strings.TrimPrefix(file, header[0])
+
+			var excerpts string
+			reseed.File(t, file, func(text string) (shows bool) {
+				plan := strings.TrimPrefix(text, header[0])
+				excerpts, shows = in.replay(t, binary, plan, applyFix(header[0], plan))
+				return shows
+			})
 			planLink := fmt.Sprintf("[`%s.plan`](incidents/%[1]s.plan):\n", in.name)
-			blocks := planLink + "\n```console\n" + in.replay(t, binary, plan, applyFix(header[0], plan)) + "```\n"
+			blocks := planLink + "\n```console\n" + excerpts + "```\n"
 
 			page := readText(t, "incidents.md")
 			assert.Contains(t, page, "("+header[1]+")", "the page links to the source")
@@ -111,10 +119,9 @@ func TestIncidents(t *testing.T) {
 			require.NotEmpty(t, shown, "incidents.md has no blocks for this incident")
 
 			const stale = "incidents.md is stale. Run go test ./docs -run TestIncidents -rewrite, and check the text around the output."
-			switch {
-			case *rewrite:
+			if *rewrite {
 				require.NoError(t, os.WriteFile("incidents.md", []byte(strings.Replace(page, shown, blocks, 1)), 0o644))
-			case testtier.Full():
+			} else {
 				assert.Equal(t, blocks, shown, stale)
 			}
 		})
@@ -135,41 +142,53 @@ func applyFix(header, plan string) string {
 }
 
 // replay runs the plan and its variant, and returns the excerpts of their outputs that the page quotes.
-func (in incident) replay(t *testing.T, binary, plan, fixedPlan string) string {
-	broken := runPlan(t, binary, plan, in.exitCode)
-
-	var fixed string
-	if fixedPlan == plan {
-		fixed = runPlan(t, binary, plan, 0, "--set", in.variant)
-	} else {
-		fixed = runPlan(t, binary, fixedPlan, 0)
+// Another seed may show a missing excerpt. But no seed may fail a check that should hold, or defeat the variant.
+func (in incident) replay(t *testing.T, binary, plan, fixedPlan string) (excerpts string, shows bool) {
+	broken, failed := runPlan(t, binary, plan)
+	require.False(t, failed && !in.fails, "the plan must pass its checks:\n%s", broken)
+	symptoms, shows := quote(t, broken, in.symptoms)
+	if !shows || failed != in.fails {
+		return "", false
 	}
+
+	var flags []string
+	if fixedPlan == plan {
+		flags = []string{"--set", in.variant}
+	}
+	fixed, failed := runPlan(t, binary, fixedPlan, flags...)
+	require.False(t, failed, "the variant must pass its checks:\n%s", fixed)
 	require.NotRegexp(t, in.symptoms[0], fixed, "%s does not prevent the incident", in.variant)
 
-	return quote(t, broken, in.symptoms) + "# with " + in.variant + "\n" + quote(t, fixed, in.results)
+	results, shows := quote(t, fixed, in.results)
+	return symptoms + "# with " + in.variant + "\n" + results, shows
 }
 
 // runPlan returns the output of "tornpage run" on one line, so that a pattern can match wrapped text.
-func runPlan(t *testing.T, binary, plan string, exitCode int, flags ...string) string {
+// The run must pass or fail a check.
+func runPlan(t *testing.T, binary, plan string, flags ...string) (output string, failed bool) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "incident.plan"), []byte(plan), 0o600))
 
 	e := example{args: append([]string{"run", "incident.plan"}, flags...)}
 	e.line = "tornpage " + strings.Join(e.args, " ")
 	stdout, stderr, code := e.execute(t.Context(), t, binary, dir)
-	require.Equal(t, exitCode, code, "exit code of %s; if the schedule has changed, try other seeds with --seeds 20\n%s%s", e.line, stdout, stderr)
-	return strings.Join(strings.Fields(stdout), " ")
+	require.Contains(t, []int{0, 1}, code, "exit code of %s\n%s%s", e.line, stdout, stderr)
+	return strings.Join(strings.Fields(stdout), " "), code == 1
 }
 
-// quote returns the first match of each pattern on a line of its own.
-func quote(t *testing.T, output string, patterns []string) string {
+// quote returns the first match of each pattern on a line of its own, if all of them match.
+func quote(t *testing.T, output string, patterns []string) (quoted string, found bool) {
 	var lines strings.Builder
 	for _, pattern := range patterns {
-		require.Regexp(t, pattern, output)
 		re := regexp.MustCompile(pattern)
-		fmt.Fprintln(&lines, re.FindStringSubmatch(output)[max(0, re.SubexpIndex("quoted"))])
+		match := re.FindStringSubmatch(output)
+		if match == nil {
+			t.Logf("nothing matches %s in: %s", pattern, output)
+			return "", false
+		}
+		fmt.Fprintln(&lines, match[max(0, re.SubexpIndex("quoted"))])
 	}
-	return lines.String()
+	return lines.String(), true
 }
 
 func readText(t *testing.T, name string) string {

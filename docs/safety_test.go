@@ -2,6 +2,7 @@ package docs_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -11,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/internal/testtier"
+	"tornpage/internal/reseed"
 )
 
 // These tests compare everything that calls full-page writes off safe with the table of full-page-writes.md.
@@ -68,19 +69,27 @@ func assertSafeInGuide(t *testing.T, text string) {
 }
 
 func TestSafetyOfStudiesAndDemo(t *testing.T) {
-	testtier.FullOnly(t)
 	binary := buildCommand(t)
 
 	for _, v := range guideVerdicts(t) {
 		command := "tornpage study " + v.design + "/tpcb --set keys=1000 --warmup 0s --duration 20ms --seeds 1 --crashes 6 --set " +
 			strings.Join(v.settings, " --set ")
-		var result struct {
-			Arms []struct {
-				Crashes struct{ Failures []json.RawMessage }
+		crashFails := func(seed uint64) bool {
+			var result struct {
+				Arms []struct {
+					Crashes struct{ Failures []json.RawMessage }
+				}
 			}
+			study := runFigure(t, binary, t.TempDir(), fmt.Sprint(command, " --seed ", seed))[0]
+			require.NoError(t, json.Unmarshal([]byte(study.Text), &result))
+			return len(result.Arms[0].Crashes.Failures) > 0
 		}
-		require.NoError(t, json.Unmarshal([]byte(runFigure(t, binary, t.TempDir(), command)[0].Text), &result))
-		assert.Equal(t, v.unsafe, len(result.Arms[0].Crashes.Failures) > 0, command)
+
+		if v.unsafe {
+			reseed.Seed(t, 1, crashFails)
+		} else {
+			assert.False(t, crashFails(1), command)
+		}
 	}
 
 	var demo struct {
