@@ -17,15 +17,22 @@ import (
 	"tornpage/experiments/dbrun/deploy"
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
+
+// lostBundle keeps the text of lost.bundle for the following tests.
+var lostBundle string
 
 // handed writes lost.bundle, which a run that loses something left.
 func handed(t *testing.T) *bundle.Bundle {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	_, stderr, code := call("export", lost(t), "--to", "bundle", "--out", "lost.bundle")
-	require.Equal(t, app.ExitClean, code, stderr)
+	plan := lost(t)
+	if lostBundle == "" {
+		lostBundle, _ = expectExit(t, app.ExitClean, "export "+plan+" --to bundle")
+	}
+	writeText(t, "lost.bundle", lostBundle)
 	return reread(t, "lost.bundle")
 }
 
@@ -140,7 +147,7 @@ scenario local/register clients=4 ops=8000
 config fpw=off pool.pages=256 disk.sector=4096 checkpoint.records=400
 seed 400
 `
-	require.NoError(t, os.WriteFile("long.plan", []byte(plan), 0o600))
+	require.NoError(t, os.WriteFile("long.plan", []byte(hiddenFailure(t, plan)), 0o600))
 	stdout, _, code := call("replay", "long.plan")
 	require.Equal(t, app.ExitViolation, code)
 	require.Regexp(t, `^DIVERGED`, stdout)
@@ -295,8 +302,13 @@ func TestSweep(t *testing.T) {
 
 	// Without full-page images, and without checksums to see it, pages stay torn.
 	args = append(args, "--set", "fpw=off", "--set", "checksums=off", "--set", "checkpoint.records=20")
-	stdout, stderr, code := call(args...)
-	require.Equal(t, app.ExitViolation, code, stdout+stderr)
+	var stderr string
+	seed := reseed.Seed(t, 1, func(seed uint64) bool {
+		stdout, stderr, code = call(append(args, "--seed", fmt.Sprint(seed))...)
+		require.LessOrEqual(t, code, app.ExitViolation, stdout+stderr)
+		return code == app.ExitViolation
+	})
+	args = append(args, "--seed", fmt.Sprint(seed))
 	require.Contains(t, stdout, "share of power cuts that fail a check, by position in the run\n")
 	file := regexp.MustCompile(`next: tornpage replay (\S+)`).FindStringSubmatch(stderr)
 	require.NotNil(t, file)

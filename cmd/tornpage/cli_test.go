@@ -21,10 +21,10 @@ import (
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/cmd/tornpage/internal/selftest"
 	"tornpage/experiments"
-	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/format"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
@@ -133,20 +133,14 @@ func TestLogAndTrace(t *testing.T) {
 
 // lying is beyond every budget: the disk of the log acknowledges syncs that it
 // does not do.
-const lying = "tornpage plan 1\nscenario local/register clients=2 keys=6 ops=60\nseed %d\n" +
+const lying = "tornpage plan 1\nscenario local/register clients=2 keys=6 ops=60\nseed 0\n" +
 	"at 20ms for 800ms disk db-m/wal lost-sync\nat 400ms power-off db-m\nat 401ms boot db-m\n"
 
 // lost writes the plan of a run that loses what it acknowledged.
 func lost(t *testing.T) string {
 	t.Helper()
-	for seed := range 20 {
-		require.NoError(t, os.WriteFile("lost.plan", fmt.Appendf(nil, lying, seed), 0o600))
-		if _, _, code := call("replay", "lost.plan"); code == app.ExitViolation {
-			return "lost.plan"
-		}
-	}
-	t.Fatal("a disk that lies lost nothing in 20 seeds")
-	return ""
+	writeText(t, "lost.plan", reseed.Plan(t, lying, func(plan string) bool { return breaks(t, plan, "durable") }))
+	return "lost.plan"
 }
 
 func TestReplay(t *testing.T) {
@@ -157,12 +151,7 @@ func TestReplay(t *testing.T) {
 	require.Contains(t, stdout, "lost.plan: ")
 	require.Contains(t, stdout, "replay: tornpage replay lost.plan")
 
-	text, err := os.ReadFile(file)
-	require.NoError(t, err)
-	p, err := faults.Parse(file, string(text))
-	require.NoError(t, err)
-	m, err := experiments.Trace(p, run.Options{})
-	require.NoError(t, err)
+	m := traceOf(t, fileText(t, file))
 	write := func(name string, p faults.Plan) {
 		require.NoError(t, os.WriteFile(name, []byte(faults.Print(p)), 0o600))
 	}
@@ -173,11 +162,6 @@ func TestReplay(t *testing.T) {
 	require.Regexp(t, `^REPRODUCED: saved.plan: expected (\w+) broken, found (\w+) broken \(hash equal\)\n`, stdout)
 	require.Contains(t, stderr, "next: tornpage replay saved.plan --log --trace trace.txt")
 
-	write("mended.plan", m.Expecting().WithSteps(nil))
-	stdout, _, code = call("replay", "mended.plan")
-	require.Equal(t, app.ExitClean, code)
-	require.Regexp(t, `^FIXED: mended.plan: expected \w+ broken, found holds \(hash differs: the code or plan changed`, stdout)
-
 	other := m.Expecting()
 	other.Comment = []string{"expect: views undecided"}
 	write("other.plan", other)
@@ -187,6 +171,16 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(stdout), &run))
 	require.Equal(t, "DIFFERENT", run.Answer)
 	require.Equal(t, "views undecided", run.Expected)
+}
+
+func TestReplayOfAFixedPlan(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	failed := traceOf(t, fileText(t, lost(t)))
+	writeText(t, "fixed.plan", faults.Print(failed.Expecting().WithSteps(nil)))
+
+	stdout, _ := expectExit(t, app.ExitClean, "replay fixed.plan")
+	require.Regexp(t, `^FIXED: fixed.plan: expected \w+ broken, found holds \(hash differs: the code or plan changed`, stdout)
 }
 
 // A hunt that finds something explains it, saves the plan, and the plan

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,10 +42,13 @@ func fileText(t *testing.T, name string) string {
 
 func TestReleasedPlans(t *testing.T) {
 	inCopyOf(t, "testdata/v1")
-	for _, file := range []string{"local.plan", "quorum.plan", "streaming.plan"} {
+	plans := []string{"local.plan", "quorum.plan", "streaming.plan"}
+	for _, file := range plans {
 		printed, _ := expectExit(t, app.ExitClean, "plan print "+file)
 		require.Equal(t, fileText(t, file), printed)
 		expectExit(t, app.ExitClean, "plan check "+file)
+	}
+	for _, file := range testtier.Pick(plans[:1], plans) {
 		expectExit(t, app.ExitClean, "replay "+file)
 	}
 }
@@ -65,21 +69,23 @@ func TestFilesOfReleases(t *testing.T) {
 	}
 }
 
-// checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.
+// checkReleasedFiles opens the files of a release. The full tier also requires that its plans still pass,
+// and that its bundle still fails.
 func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 	inCopyOf(t, "testdata/"+release)
 	for _, file := range plans {
 		expectExit(t, app.ExitClean, "plan check "+file)
 	}
-	for _, file := range testtier.Pick(plans[:1], plans) {
-		expectExit(t, app.ExitClean, "replay "+file)
-	}
-
 	bundles, _ := filepath.Glob("*.bundle")
 	require.Len(t, bundles, 1)
 	expectExit(t, app.ExitClean, "show --html report.html "+bundles[0])
-	stdout, _ := expectExit(t, app.ExitViolation, "replay "+bundles[0])
-	require.Regexp(t, "^(REPRODUCED|DIVERGED)", stdout)
+
+	if testtier.Full() {
+		for _, file := range plans {
+			expectExit(t, app.ExitClean, "replay "+file)
+		}
+		requireStillFails(t, bundles[0])
+	}
 }
 
 func TestReleasedCalibration(t *testing.T) {
@@ -103,8 +109,7 @@ func TestReleasedBundles(t *testing.T) {
 		expectExit(t, app.ExitClean, "show --html report.html "+file)
 
 		// An engine change may move the trace hash, but these pages must still tear.
-		stdout, _ := expectExit(t, app.ExitViolation, "replay "+file)
-		require.Regexp(t, "^REPRODUCED", stdout)
+		requireStillFails(t, file)
 	}
 }
 
@@ -116,31 +121,42 @@ func TestReleasedBundleShrinks(t *testing.T) {
 	require.Regexp(t, `shrunk: +from`, stdout)
 }
 
+// huntTornPages runs a hunt that must fail. It returns its result, and the failing seeds of each group.
+func huntTornPages(t *testing.T, flags string) (j runs.HuntJSON, groups [][]uint64) {
+	stdout, _ := expectExit(t, app.ExitViolation, "hunt local/register -j 1 --shrink 0 --set fpw=off --set checksums=off --json "+flags)
+	require.NoError(t, json.Unmarshal([]byte(stdout), &j))
+	for _, group := range j.Failures {
+		groups = append(groups, group.Seeds)
+	}
+	return j, groups
+}
+
 func TestReleasedResumeFile(t *testing.T) {
 	testtier.FullOnly(t)
 	inCopyOf(t, "testdata/v1")
-	hunt := func(flags string) (j runs.HuntJSON, failing []uint64) {
-		stdout, _ := expectExit(t, app.ExitViolation, "hunt local/register -j 1 --shrink 0 --set fpw=off --set checksums=off --json "+flags)
-		require.NoError(t, json.Unmarshal([]byte(stdout), &j))
-		for _, group := range j.Failures {
-			failing = append(failing, group.Seeds...)
-		}
-		return j, failing
-	}
-	stored, storedFailing := hunt("--seeds 5 --resume register.hunt")
-	require.Contains(t, storedFailing, uint64(3))
-	rest, restFailing := hunt("--seed 6 --seeds 5 --strategy swarm")
+	stored, storedGroups := huntTornPages(t, "--seeds 5 --resume register.hunt")
+	require.Contains(t, slices.Concat(storedGroups...), uint64(3))
 
-	// New failures must join stored groups even if the verdicts were worded differently then.
-	text, err := os.ReadFile("register.hunt")
-	require.NoError(t, err)
-	reworded := strings.ReplaceAll(string(text), `"Cause": "`, `"Cause": "old wording: `)
-	require.NoError(t, os.WriteFile("register.hunt", []byte(reworded), 0o600))
-	resumed, failing := hunt("--seeds 10 --resume register.hunt")
-	fresh, _ := hunt("--seeds 10 --strategy swarm")
-	require.Len(t, resumed.Failures, len(fresh.Failures))
+	rest, restGroups := huntTornPages(t, "--seed 6 --seeds 5 --strategy swarm")
+	resumed, groups := huntTornPages(t, "--seeds 10 --resume register.hunt")
 	require.Equal(t, stored.Events+rest.Events, resumed.Events)
-	require.ElementsMatch(t, append(storedFailing, restFailing...), failing)
+	require.ElementsMatch(t, slices.Concat(append(storedGroups, restGroups...)...), slices.Concat(groups...))
+}
+
+// New failures must join the groups of a resume file, even if another release worded the verdicts differently.
+func TestResumeFileWithOtherWording(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	const hunt = "--strategy swarm --set ops=30 --set restart.stop-loop=on --seeds "
+	_, stored := huntTornPages(t, hunt+"8 --resume my.hunt")
+	text := fileText(t, "my.hunt")
+	require.Contains(t, text, `"Cause": "`)
+	writeText(t, "my.hunt", strings.ReplaceAll(text, `"Cause": "`, `"Cause": "old wording: `))
+
+	_, resumed := huntTornPages(t, hunt+"16 --resume my.hunt")
+	_, fresh := huntTornPages(t, hunt+"16")
+	require.Equal(t, fresh, resumed)
+	require.NotEqual(t, stored, resumed[:len(stored)], "no later failure belongs to a stored group")
 }
 
 // Another seed stands in for an engine change after which the page happens not to

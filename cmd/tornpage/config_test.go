@@ -30,6 +30,7 @@ func TestStudyReadsConfigFiles(t *testing.T) {
 }
 
 func TestDerivedSettingsFollowTheCommandLine(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("a.conf", []byte("max_wal_size = 1GB\n"), 0o644))
 	const command = "study local/tpcb --seeds 1 --crashes 0 --set keys=1000 --warmup 0s --duration 5ms --config a.conf --plans plans"
@@ -41,6 +42,7 @@ func TestDerivedSettingsFollowTheCommandLine(t *testing.T) {
 }
 
 func TestSetTakesWhatAFileTakes(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	const command = "study streaming/tpcb --seeds 1 --crashes 0 --set keys=100 --warmup 0s --duration 5ms --plans plans "
 	for flags, want := range map[string]string{

@@ -22,7 +22,7 @@ func TestCrash(t *testing.T) {
 	const check = `PGPASSWORD=hunter2 test -s "$TORNPAGE_DIR/page" || { echo empty; exit 1; }`
 	const exists = `test -e "$TORNPAGE_DIR/page"`
 	const create = `cd "$TORNPAGE_DIR"; echo new >tmp; sync tmp; mv tmp page`
-	const absentOrWhole = `cd "$TORNPAGE_DIR"; test ! -e page || test -s page`
+	const absentOrWhole = `cd "$TORNPAGE_DIR"; test ! -e page || grep -qx new page`
 	test := []string{"crash", "--dir", "my data", "--run", `echo new >"$TORNPAGE_DIR/page"`, "--check", check, "--sector-size", "8kB"}
 
 	stdout, stderr, code := call(append(test, "--json", "--html", "report.html")...)

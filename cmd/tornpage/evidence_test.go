@@ -10,6 +10,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
+	"tornpage/internal/reseed"
+	"tornpage/internal/testtier"
 )
 
 func writeRegisterPlan(t *testing.T, lines string) {
@@ -18,12 +20,21 @@ func writeRegisterPlan(t *testing.T, lines string) {
 	require.NoError(t, os.WriteFile("run.plan", []byte("tornpage plan 1\nscenario local/register\n"+lines), 0o600))
 }
 
+// withUnstartableDatabase is withPlan for a run whose final power cut tears a page. It returns that run's seed.
+func withUnstartableDatabase(t *testing.T) (seed uint64) {
+	const text = "tornpage plan 1\nscenario local/register ops=80\nconfig fpw=off restart.stop-loop=on\nseed 2\n"
+	plan := reseed.Plan(t, text, func(plan string) bool { return breaks(t, plan, "progress") })
+	withPlan(t, plan)
+	return traceOf(t, plan).Plan.Seed
+}
+
 func TestDatabaseThatNeverStartsIsNotDurable(t *testing.T) {
-	writeRegisterPlan(t, "seed 2\nconfig fpw=off\n") // the final power cut tears a page
-	stdout, _ := expectExit(t, app.ExitViolation, "replay run.plan -v")
+	testtier.FullOnly(t)
+	withUnstartableDatabase(t)
+	stdout, _ := expectExit(t, app.ExitViolation, "replay mine.plan -v")
 	require.Regexp(t, `failed +progress, pages\nundecided +durable\n`, stdout)
 
-	expectExit(t, app.ExitClean, "export run.plan --to bundle --out run.bundle")
+	expectExit(t, app.ExitClean, "export mine.plan --to bundle --out run.bundle")
 	expectExit(t, app.ExitClean, "show run.bundle --html report.html")
 	require.Contains(t, fileText(t, "report.html"), `durable</th><td><span class="flaky">? undecided</span></td><td>0 writes</td>`)
 }

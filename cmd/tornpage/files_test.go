@@ -37,9 +37,9 @@ func callWith(stdout io.Writer, tick func(), line string) (stderr string, code i
 }
 
 func TestSavedFailureIsNeverReplaced(t *testing.T) {
-	inCopyOf(t, "testdata/v1")
+	handed(t)
 	shrink := func() string {
-		_, stderr := expectExit(t, app.ExitViolation, "shrink torn-page.bundle --tries 1")
+		_, stderr := expectExit(t, app.ExitViolation, "shrink lost.bundle --tries 1")
 		return strings.TrimSuffix(stderr[strings.LastIndex(stderr, " ")+1:], ".bundle\n")
 	}
 
@@ -51,17 +51,17 @@ func TestSavedFailureIsNeverReplaced(t *testing.T) {
 	require.Equal(t, "my notes", fileText(t, stem+".plan"))
 	require.Contains(t, fileText(t, stem+"-2.html"), stem+"-2.bundle")
 
-	expectExit(t, app.ExitViolation, "shrink torn-page.bundle --tries 1 --json")
+	expectExit(t, app.ExitViolation, "shrink lost.bundle --tries 1 --json")
 }
 
 func TestUnsavedFailureIsNotOffered(t *testing.T) {
-	inCopyOf(t, "testdata/v1")
+	handed(t)
 	writeText(t, "failures", "")
-	stdout, stderr := expectExit(t, app.ExitUnknown, "hunt torn-page.bundle --seeds 1")
+	stdout, stderr := expectExit(t, app.ExitUnknown, "hunt lost.bundle --seeds 1")
 	require.Empty(t, stdout)
 	require.Contains(t, stderr, "cannot write failures")
 
-	for _, line := range []string{"hunt torn-page.bundle --seeds 1 --shrink 1", "hunt torn-page.bundle --seeds 1 --shrink 0"} {
+	for _, line := range []string{"hunt lost.bundle --seeds 1 --shrink 1", "hunt lost.bundle --seeds 1 --shrink 0"} {
 		require.NoError(t, os.Remove("failures"))
 		var stdout bytes.Buffer
 		stderr, code := callWith(&stdout, func() { writeText(t, "failures", "") }, line)

@@ -64,11 +64,13 @@ func checkGuarantees(t *testing.T, args string) {
 }
 
 func TestGuaranteesOfOneDesign(t *testing.T) {
-	checkGuarantees(t, "streaming --set standby.sync=off --set standby.promote=on --seeds 4 --shrink 0")
+	design := testtier.Pick("local --set synchronous-commit=off", "streaming --set standby.sync=off --set standby.promote=on")
+	checkGuarantees(t, design+" --seeds 4 --shrink 0")
 }
 
 // TestGuaranteesAgreeWithPostgres compares each cell of PostgreSQL's rows with the stored trials of a real server.
 func TestGuaranteesAgreeWithPostgres(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	for _, level := range []string{"async", "off", "local", "remote_write", "on", "remote_apply"} {
 		setting := "synchronous-commit=" + level
@@ -131,6 +133,7 @@ func TestGuaranteesCarryTheirNotes(t *testing.T) {
 }
 
 func TestLargeSectorsAreNoGuaranteeAgainstKills(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	const command = "guarantees local --seeds 4 --shrink 0 --set disk.sector=8KiB --set fpw=off"
 	unprotected, _ := expectExit(t, app.ExitClean, command)
@@ -141,6 +144,7 @@ func TestLargeSectorsAreNoGuaranteeAgainstKills(t *testing.T) {
 }
 
 func TestKeptDataStalls(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	stdout, _ := expectExit(t, app.ExitClean, "guarantees streaming --set streaming.like=strict --set standby.rebuild=off --seeds 6 --shrink 0")
 	require.Regexp(t, `durable-disk-loss +stalls`, stdout)
@@ -148,6 +152,7 @@ func TestKeptDataStalls(t *testing.T) {
 
 // In seed 900030, a torn page stops the server before it has acknowledged a write.
 func TestUnprotectedPagesAreNoOtherFailure(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	expectExit(t, app.ExitClean, "guarantees local --set fpw=off --set checksums=on --seed 900029 --seeds 2 --shrink 0")
 }

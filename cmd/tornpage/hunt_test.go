@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
@@ -34,6 +36,7 @@ func TestSeedsWithoutFaultsDiffer(t *testing.T) {
 // A large set of runs that never used a log segment again is not clean, though
 // every run is; a small one is, with a warning.
 func TestHuntThatTestsNothing(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	args := []string{"run", "local/register", "--set", "ops=4", "--set", "clients=2", "--set", "wal.segment=1MiB", "--no-faults", "--seeds"}
 	stdout, stderr, code := call(append(args, "50")...)
@@ -113,34 +116,40 @@ func TestHuntResumes(t *testing.T) {
 // A failure comes as a small plan that fails again, a bundle and a page.
 func TestHuntShrinks(t *testing.T) {
 	t.Chdir(t.TempDir())
-	stdout, stderr, code := call("hunt", "local/register", "--strategy", "swarm", "--seed", "9", "--seeds", "1", "--set", "fpw=off", "--set", "checksums=off", "--shrink", "200")
-	require.Equal(t, app.ExitViolation, code, "%s%s", stdout, stderr)
+	const flags = " local/register --strategy swarm --set fpw=off --set checksums=off --seed "
+	seed := reseed.Seed(t, 9, func(seed uint64) bool {
+		plan, _ := expectExit(t, app.ExitClean, fmt.Sprint("plan print", flags, seed))
+		return breaks(t, plan, "pages")
+	})
+	stem := fmt.Sprint("failures/local-register-", seed)
+
+	stdout, _ := expectExit(t, app.ExitViolation, fmt.Sprint("hunt", flags, seed, " --seeds 1 --shrink 200"))
 	_, story, _ := strings.Cut(stdout, "\n\n")
 	require.Contains(t, story, "\n  cause: ")
 	for _, line := range strings.Split(story, "\n")[2:] { // the headline stays whole
 		require.LessOrEqual(t, len(line), app.StandardWidth, line)
 	}
-	require.Contains(t, stdout, "replay: tornpage replay failures/local-register-9.bundle")
-	found, err := runs.ReadPlan("failures/local-register-9.plan")
+	require.Contains(t, stdout, "replay: tornpage replay "+stem+".bundle")
+	found, err := runs.ReadPlan(stem + ".plan")
 	require.NoError(t, err)
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
-	require.Less(t, len(found.Steps), len(sc.Plan(9).Steps)/2)
-	page, err := os.ReadFile("failures/local-register-9.html")
+	require.Less(t, len(found.Steps), len(sc.Plan(seed).Steps)/2)
+	page, err := os.ReadFile(stem + ".html")
 	require.NoError(t, err)
-	require.Contains(t, string(page), "tornpage replay failures/local-register-9.bundle")
+	require.Contains(t, string(page), "tornpage replay "+stem+".bundle")
 
-	stdout, _, code = call("replay", "failures/local-register-9.bundle")
+	stdout, _, code := call("replay", stem+".bundle")
 	require.Equal(t, app.ExitViolation, code)
 	require.Contains(t, stdout, "REPRODUCED")
 
-	require.Contains(t, story, "local/register seed 9:")
+	require.Contains(t, story, fmt.Sprintf("local/register seed %d:", seed))
 	require.Regexp(t, `cause: +.*fpw=off`, story)
 	require.Contains(t, found.String(), "checksums=off")
-	before := fileText(t, "failures/local-register-9.bundle")
-	stdout, _, _ = call("shrink", "failures/local-register-9.bundle", "--tries", "5")
-	require.Contains(t, stdout, "failures/local-register-9-2.bundle")
-	require.Equal(t, before, fileText(t, "failures/local-register-9.bundle"), "the input is not overwritten")
+	before := fileText(t, stem+".bundle")
+	stdout, _, _ = call("shrink", stem+".bundle", "--tries", "5")
+	require.Contains(t, stdout, stem+"-2.bundle")
+	require.Equal(t, before, fileText(t, stem+".bundle"), "the input is not overwritten")
 }
 
 func TestResumeKeepsTheStrategy(t *testing.T) {

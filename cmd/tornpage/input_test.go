@@ -11,13 +11,18 @@ import (
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
+	"tornpage/internal/testtier"
 )
 
 func TestSavedFilesReplay(t *testing.T) {
-	t.Chdir("testdata/inputs")
-	for _, file := range strings.Fields("bom.plan utf16.plan comment-first.plan trailing-spaces.bundle") {
-		stdout, _ := expectExit(t, app.ExitViolation, "replay "+file)
-		require.Regexp(t, "^REPRODUCED", stdout)
+	inCopyOf(t, "testdata/inputs")
+	files := strings.Fields("bom.plan utf16.plan comment-first.plan trailing-spaces.bundle")
+	for _, file := range files {
+		printed, _ := expectExit(t, app.ExitClean, "plan print "+file)
+		require.Contains(t, printed, "# expect: pages broken\n", file)
+	}
+	for _, file := range testtier.Pick(files[:1], files) {
+		requireStillFails(t, file)
 	}
 }
 

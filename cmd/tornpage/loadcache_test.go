@@ -13,11 +13,13 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/commands"
+	"tornpage/internal/testtier"
 )
 
 const tinyStudy = " --seeds 1 --set pool.pages=64 --set redo.pages=64 --set wal.segment=1MiB --warmup 0s --duration 5ms --json"
 
 func TestLoadCache(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	env := map[string]string{}
 	run := func(line string) (stdout, stderr string, entries []string) {

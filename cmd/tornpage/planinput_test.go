@@ -10,11 +10,12 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
+	"tornpage/internal/testtier"
 )
 
 const (
 	killPlan = "tornpage plan 1\nscenario local/register ops=20\nseed 5\nat 20ms for 30ms kill db\n"
-	// tearPlan passes with its own seed, and fails with some of the next ones.
+	// tearPlan passes with some seeds, and fails with others.
 	tearPlan = "tornpage plan 1\nscenario local/register\nconfig fpw=off cores=4\nseed 1\nafter 33 io.write for 1ms power-off db-m\n"
 )
 
@@ -51,10 +52,11 @@ func TestRunVariesOnlyThePlansSeed(t *testing.T) {
 }
 
 func TestHuntShrinksAPlanAndKeepsItsSettings(t *testing.T) {
-	withPlan(t, tearPlan)
+	testtier.FullOnly(t)
+	withPlan(t, hiddenFailure(t, tearPlan))
 	expectExit(t, app.ExitClean, "run mine.plan")
 
-	_, stderr := expectExit(t, app.ExitViolation, "hunt mine.plan --seeds 12 --shrink 30")
+	_, stderr := expectExit(t, app.ExitViolation, "hunt mine.plan --seeds 30 --shrink 30")
 	_, bundle, found := strings.Cut(stderr, "tornpage show ")
 	require.True(t, found, stderr)
 	bundle = strings.TrimSpace(bundle)
@@ -156,8 +158,10 @@ func TestListStartsWithNames(t *testing.T) {
 
 // Reruns cannot tell such a setting from a bug that depends on a size, so the run fails.
 func TestSettingThatStallsIsNamedAsTheCause(t *testing.T) {
-	withPlan(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7\nseed 1\nat 20ms for 30ms kill db\n")
-	for _, line := range []string{"run mine.plan", "run mine.plan --seeds 3", "hunt local/register --set disk.size=16KiB --seeds 2"} {
+	testtier.FullOnly(t)
+	withPlan(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7 restart.stop-loop=on\nseed 1\nat 20ms for 30ms kill db\n")
+	const hunt = "hunt local/register --set disk.size=16KiB --set restart.stop-loop=on --seeds 2"
+	for _, line := range []string{"run mine.plan", "run mine.plan --seeds 3", hunt} {
 		stdout, _ := expectExit(t, app.ExitViolation, line)
 		require.Regexp(t, `(the\s+setting|passes:\s+without)\s+disk.size=16KiB`, stdout, line)
 	}

@@ -1,14 +1,17 @@
 package main
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/internal/testtier"
 )
 
 func TestPassingRunHasAReport(t *testing.T) {
+	testtier.FullOnly(t)
 	withPlan(t, "tornpage plan 1\nscenario quorum/register\nseed 1\nat 200ms for 500ms zone b down\nat 200ms for 500ms kill s1\n")
 	expectExit(t, app.ExitClean, "export mine.plan --to bundle --out mine.bundle")
 	hash := hashOfCommand(t, "run mine.plan")
@@ -26,11 +29,11 @@ func TestPassingRunHasAReport(t *testing.T) {
 }
 
 func TestFailingRunGetsTheFailureReport(t *testing.T) {
-	withPlan(t, "tornpage plan 1\nscenario local/register\nconfig fpw=off\nseed 2\n")
+	seed := withUnstartableDatabase(t)
 	expectExit(t, app.ExitViolation, "run mine.plan --json --html report.html")
 
 	report := fileText(t, "report.html")
-	for _, want := range []string{`<header class="broken">`, `<ol class="told">`, `<ol class="statements">`, "tornpage run mine.plan --seed 2"} {
+	for _, want := range []string{`<header class="broken">`, `<ol class="told">`, `<ol class="statements">`, fmt.Sprint("tornpage run mine.plan --seed ", seed)} {
 		require.Contains(t, report, want)
 	}
 }

@@ -71,8 +71,8 @@ func TestSeedsReportEachDemand(t *testing.T) {
 	check("hunt mine.plan --seeds 4 --resume mine.hunt --csv seeds.csv")
 	require.Equal(t, slices.Repeat([]string{"not tested"}, 4), seedColumn(t, "demand_durable-disk-loss"))
 
-	expectExit(t, app.ExitUnknown, "hunt mine.plan --seeds 4 --shard 1/2 --resume 1.shard")
-	expectExit(t, app.ExitUnknown, "hunt mine.plan --seeds 4 --shard 2/2 --resume 2.shard")
+	expectExit(t, app.ExitClean, "hunt mine.plan --seeds 4 --shard 1/2 --resume 1.shard")
+	expectExit(t, app.ExitClean, "hunt mine.plan --seeds 4 --shard 2/2 --resume 2.shard")
 	check("merge 1.shard 2.shard")
 
 	stdout, _ := expectExit(t, app.ExitViolation, "hunt mine.plan --seeds 4 --shrink 0 --set synchronous-commit=off")

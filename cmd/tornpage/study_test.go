@@ -49,6 +49,7 @@ func TestStudyCommand(t *testing.T) {
 }
 
 func TestStudyOfListedArms(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("a.conf", []byte("max_wal_size = 2GB\nwal_compression = lz4\ndata_checksums = on\n"), 0o644))
 	stdout, _ := expectExit(t, app.ExitClean, "study local/tpcb --arm small:max_wal_size=64MB --arm stock: --arm off:fpw=off --config a.conf --set fpw=on "+

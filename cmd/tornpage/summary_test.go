@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,6 +11,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
+	"tornpage/experiments/harness/run"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
@@ -50,11 +53,17 @@ func TestScenarioIsNamedByDesignAndWorkload(t *testing.T) {
 	require.Contains(t, stdout, "failover/register, seed 1")
 }
 
-// The second run has no operation at all, and dozens of steps.
+// The runs have dozens of steps, and in one of them nothing commits.
 func TestFailureAmongManyFaultsFitsOnAScreen(t *testing.T) {
 	testtier.FullOnly(t)
-	for _, seed := range []string{"2", "11"} {
-		stdout, stderr, _ := call("run", "local/bank", "--set", "fpw=off", "--seed", seed, "--out", t.TempDir())
+	for first, commits := range map[uint64]bool{2: true, 11: false} {
+		seed := reseed.Seed(t, first, func(seed uint64) bool {
+			plan, _ := expectExit(t, app.ExitClean, fmt.Sprint("plan print local/bank --set fpw=off --seed ", seed))
+			m := traceOf(t, plan)
+			return !m.Green() && commits == (run.OutcomesOf(m.History).Committed > 0)
+		})
+
+		stdout, stderr, _ := call("run", "local/bank", "--set", "fpw=off", "--seed", fmt.Sprint(seed), "--out", t.TempDir())
 		require.Contains(t, stdout, "FAILED")
 		require.Contains(t, stdout, "\ncommits")
 		require.LessOrEqual(t, strings.Count(stdout+stderr, "\n"), 40, stdout+stderr)
@@ -62,13 +71,10 @@ func TestFailureAmongManyFaultsFitsOnAScreen(t *testing.T) {
 }
 
 func TestReportOfOneFaultFits24Lines(t *testing.T) {
-	for _, plan := range []string{
-		"local/register clients=2 keys=24 ops=60 after=0\nconfig fpw=off value.bytes=200\nseed 15\nat 200ms for 1ms power-off db-m",
-		"local/register\nconfig fpw=off disk.sector=8KiB synchronous-commit=off\nseed 1\nafter 150 io.write on db for 10ms kill db",
-		"local/register ops=20\nseed 1\nat 10ms disk db-m/wal eio-write",
-	} {
-		withPlan(t, "tornpage plan 1\nscenario "+plan+"\n")
-		stdout, _ := expectExit(t, app.ExitViolation, "run mine.plan")
+	failedWrites := failingPlan{text: "local/register ops=20\nseed 1\nat 10ms disk db-m/wal eio-write", check: "progress"}
+	plans := []failingPlan{tornByPowerCut, tornByKill, failedWrites}
+	for _, plan := range testtier.Pick(plans[:1], plans) {
+		stdout := plan.enter(t)
 		report, _, _ := strings.Cut(stdout, "\n\n") // the chart follows
 		require.LessOrEqual(t, strings.Count(report, "\n")+1, 24, stdout)
 		t.Logf("%d lines, and %d with the chart and the checks", strings.Count(report, "\n")+1, strings.Count(stdout, "\n"))

@@ -11,6 +11,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
+	"tornpage/internal/reseed"
+	"tornpage/internal/testtier"
 )
 
 // effects says, for each kind of timeline entry, what the shell must show at its event. $1 is the entry's first group.
@@ -30,18 +32,31 @@ var effects = map[string]string{
 	`reads keys? \d+.* and sees`:            `finished +.*get`,
 }
 
-// failingPlans have every kind of timeline entry in effects.
-var failingPlans = []string{
-	"local/register clients=2 keys=6 ops=12 after=0\nseed 8\nat 20ms for 500ms disk db-m/wal lost-sync\nat 200ms for 1ms power-off db-m",
-	"local/register clients=2 keys=24 ops=60 after=0\nconfig fpw=off value.bytes=200\nseed 15\nat 200ms for 1ms power-off db-m",
-	"local/register\nconfig fpw=off disk.sector=8KiB synchronous-commit=off\nseed 1\nafter 150 io.write on db for 10ms kill db",
-	"remote/register clients=1 ops=20\nseed 1\nat 5ms for 800ms disk log-m/log lost-sync\nat 90ms for 1ms power-off db-m\nat 90ms for 1ms power-off pages-m\nat 90ms for 1ms power-off log-m",
-}
+var (
+	lostSync = failingPlan{
+		"local/register clients=2 keys=6 ops=12 after=0\nseed 8\nat 20ms for 500ms disk db-m/wal lost-sync\nat 200ms for 1ms power-off db-m",
+		"durable", `starts acknowledging.*Client \d (writes|deletes).*flushed up to.*acknowledgement \(LSN.*its WAL ends at.*reads keys? \d+.* and sees`,
+	}
+	tornByPowerCut = failingPlan{
+		"local/register clients=2 keys=24 ops=60 after=0\nconfig fpw=off value.bytes=200\nseed 15\nat 200ms for 1ms power-off db-m",
+		"progress", `changes page.*data pages? (is|are) torn.*db exits: `,
+	}
+	tornByKill = failingPlan{
+		"local/register\nconfig fpw=off disk.sector=8KiB synchronous-commit=off\nseed 1\nafter 150 io.write on db for 10ms kill db",
+		"progress", `is killed.*ends in the middle of page`,
+	}
+	lostSyncOfLogServer = failingPlan{
+		"remote/register clients=1 ops=20\nconfig restart.stop-loop=on\nseed 1\nat 5ms for 800ms disk log-m/log lost-sync\n" +
+			"at 90ms for 1ms power-off db-m\nat 90ms for 1ms power-off pages-m\nat 90ms for 1ms power-off log-m",
+		"durable", `and \S+ lose power`,
+	}
+)
 
 func TestTimelineEntriesShowTheirEffects(t *testing.T) {
+	testtier.FullOnly(t)
 	entry, seen := regexp.MustCompile(`^[ >]+(\d+) +\S+s  (.*)`), map[string]bool{}
-	for _, plan := range failingPlans {
-		withPlan(t, "tornpage plan 1\nscenario "+plan+"\n")
+	for _, plan := range []failingPlan{lostSync, tornByPowerCut, tornByKill, lostSyncOfLogServer} {
+		plan.enter(t)
 		stdout, _ := expectExit(t, app.ExitViolation, "run mine.plan --no-reruns --json")
 		var run runs.RunJSON
 		require.NoError(t, json.Unmarshal([]byte(stdout), &run))
@@ -68,14 +83,25 @@ func TestTimelineEntriesShowTheirEffects(t *testing.T) {
 }
 
 func TestTornPageIsNotCalledValid(t *testing.T) {
-	withPlan(t, "tornpage plan 1\nscenario "+strings.Replace(failingPlans[1], "fpw=off", "fpw=off checksums=off", 1)+"\n")
-	stdout, _, _ := typeInShell(t, "mine.plan", "n 2 db-m loses power", "page 16384/4")
+	const lastPowerCut = "n 2 db-m loses power"
+	t.Chdir(t.TempDir())
+	var torn []string
+	unchecked := strings.Replace(tornByPowerCut.text, "fpw=off", "fpw=off checksums=off", 1)
+	reseed.Plan(t, "tornpage plan 1\nscenario "+unchecked+"\n", func(plan string) bool {
+		writeText(t, "mine.plan", plan)
+		state, _, _ := typeInShell(t, "mine.plan", lastPowerCut, "state")
+		torn = regexp.MustCompile(`(page 16384/\d+) in \S+ is torn`).FindStringSubmatch(state)
+		return torn != nil
+	})
+
+	stdout, _, _ := typeInShell(t, "mine.plan", lastPowerCut, torn[1])
 	_, onDisk, _ := strings.Cut(stdout, "on disk")
 	require.Contains(t, onDisk, "the page is torn")
 	require.NotContains(t, onDisk, "; valid")
 }
 
 func TestShellShowsWhoHasWhat(t *testing.T) {
+	testtier.FullOnly(t)
 	withPlan(t, "tornpage plan 1\nscenario quorum/register writes=100\nseed 1\nat 50ms for 50ms cut db -> s6\n"+
 		"at 200ms for 100ms link db -> zone app delay=200ms\nat 500ms for 100ms zone b down\nat 500ms for 100ms kill s1\n")
 	stateAt := func(command string) string {
@@ -95,9 +121,16 @@ func TestShellShowsWhoHasWhat(t *testing.T) {
 }
 
 func TestShellAsksWhatIf(t *testing.T) {
-	withPlan(t, "tornpage plan 1\nscenario local/register clients=2 keys=6 ops=12 after=0\nseed 8\nat 10ms for 1ms pause c1\n")
-	stdout, stderr, prompts := typeInShell(t, "mine.plan", "goto 15ms", "inject for 2s disk db-m/wal lost-sync", "inject at 200ms for 1ms power-off db-m",
-		"n fault", "save Lost.plan", "plan", "drop lost-sync", "drop 7", "inject kill nobody", "inject")
+	const harmless = "tornpage plan 1\nscenario local/register clients=2 keys=6 ops=12 after=0\nseed 8\nat 10ms for 1ms pause c1\n"
+	var stdout, stderr string
+	var prompts []string
+	reseed.Plan(t, harmless, func(plan string) bool {
+		withPlan(t, plan)
+		stdout, stderr, prompts = typeInShell(t, "mine.plan", "goto 15ms", "inject for 2s disk db-m/wal lost-sync", "inject at 200ms for 1ms power-off db-m",
+			"n fault", "save Lost.plan", "plan", "drop lost-sync", "drop 7", "inject kill nobody", "inject")
+		return breaks(t, fileText(t, "Lost.plan"), "durable")
+	})
+
 	require.Equal(t, prompts[1], prompts[3], "the past stays as it was")
 	require.Regexp(t, `(?s)FAILED.*durable broken.*step 2 begins \(disk db-m/wal lost-sync.*\n3 steps\nPASSED`, stdout)
 	require.Regexp(t, `(?s)the shell goes back.*drop "7": 0 steps match.*nobody.*inject: expected a step`, stderr)
@@ -120,7 +153,7 @@ func TestTraceHasTheWordsOfTheShell(t *testing.T) {
 // A shrunk plan often has only the operations that follow the faults.
 func TestInjectKeepsThePastAfterTheFaults(t *testing.T) {
 	withPlan(t, "tornpage plan 1\n# expect: condition broken\nscenario local/register ops=2 after=1 clients=2 only=none\nseed 7\n")
-	stdout, stderr, prompts := typeInShell(t, "mine.plan", "goto 100", "inject for 5ms power-off db-m", "n", "state")
+	stdout, stderr, prompts := typeInShell(t, "mine.plan", "goto 100", "inject for 5ms power-off db-m", "n db-m loses power", "state")
 	require.Equal(t, prompts[1], prompts[2])
 	require.Contains(t, stdout, "active faults: power-off db-m")
 	require.NotContains(t, stderr, "goes back")
