@@ -64,6 +64,7 @@ func TestSetTakesWhatAFileTakes(t *testing.T) {
 }
 
 func TestFsyncOffIsPartOfEveryVerdict(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	const command = "study local/tpcb --seeds 1 --crashes 1 --set keys=100 --warmup 0s --duration 5ms --set fsync=off --resume journal "
 	text, _ := expectExit(t, app.ExitClean, command+"--csv s.csv --html s.html --benchstat s.txt")

@@ -20,17 +20,10 @@ func writeRegisterPlan(t *testing.T, lines string) {
 	require.NoError(t, os.WriteFile("run.plan", []byte("tornpage plan 1\nscenario local/register\n"+lines), 0o600))
 }
 
-// withUnstartableDatabase is withPlan for a run whose final power cut tears a page. It returns that run's seed.
-func withUnstartableDatabase(t *testing.T) (seed uint64) {
-	const text = "tornpage plan 1\nscenario local/register ops=80\nconfig fpw=off restart.stop-loop=on\nseed 2\n"
-	plan := reseed.Plan(t, text, func(plan string) bool { return breaks(t, plan, "progress") })
-	withPlan(t, plan)
-	return traceOf(t, plan).Plan.Seed
-}
-
 func TestDatabaseThatNeverStartsIsNotDurable(t *testing.T) {
 	testtier.FullOnly(t)
-	withUnstartableDatabase(t)
+	const plan = "tornpage plan 1\nscenario local/register ops=80\nconfig fpw=off restart.stop-loop=on\nseed 2\n"
+	withPlan(t, reseed.Plan(t, plan, func(plan string) bool { return breaks(t, plan, "progress") })) // the final power cut tears a page
 	stdout, _ := expectExit(t, app.ExitViolation, "replay mine.plan -v")
 	require.Regexp(t, `failed +progress, pages\nundecided +durable\n`, stdout)
 

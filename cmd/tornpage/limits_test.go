@@ -72,7 +72,8 @@ func TestInterruptAbandonsBlockedWork(t *testing.T) {
 // Watching for Ctrl-C, showing progress and logging faults must not change a run.
 func TestWatchingKeepsTheHash(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, setting := range []string{"sched=uniform", "sched=priorities", "costs=calibrated"} {
+	settings := []string{"sched=uniform", "sched=priorities", "costs=calibrated"}
+	for _, setting := range testtier.Pick(settings[:1], settings) {
 		plan, _ := expectExit(t, app.ExitClean, "plan print local/bank --strategy swarm --set ops=40 --set "+setting)
 		require.NoError(t, os.WriteFile("p", []byte(plan), 0o600))
 		p, err := runs.ReadPlan("p")

@@ -12,6 +12,7 @@ import (
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/engine/host"
 	"tornpage/experiments/dbrun"
+	"tornpage/internal/testtier"
 )
 
 // TestWaitLabels checks that reports use a design's label for a wait event, and JSON its name.
@@ -27,6 +28,7 @@ func TestWaitLabels(t *testing.T) {
 // TestLoadPage: the page of a run has its waits, its cores and the command that
 // makes the same bytes again.
 func TestLoadPage(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	page := func() string {
 		stdout, stderr, code := call("run", "local/tpcb", "--seed", "7", "--set", "cores=2", "--no-faults", "--load", "--html", "load.html")

@@ -79,7 +79,7 @@ func testOutsideDesign(t *testing.T) {
 		require.Contains(t, stderr, "go run example.org/outside replay ")
 	}
 
-	out := mine(t, app.ExitClean, "study local/tpcb --vary design=local,sparse --set full_page_write_interval=2 --set keys=2000 --seeds 1 --warmup 10ms --duration 30ms --html study.html")
+	out := mine(t, app.ExitClean, "study local/tpcb --vary design=local,sparse --set full_page_write_interval=2 --set keys=2000 --seeds 1 --warmup 10ms --duration 30ms --verbose --html study.html")
 	require.Regexp(t, `(?m)^sparse +\d`, out)
 	require.Contains(t, fileText(t, "study.html"), "./mine.exe study local/tpcb")
 	require.Contains(t, out, "The sparse design risks torn pages.")

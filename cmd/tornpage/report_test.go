@@ -29,7 +29,8 @@ func TestPassingRunHasAReport(t *testing.T) {
 }
 
 func TestFailingRunGetsTheFailureReport(t *testing.T) {
-	seed := withUnstartableDatabase(t)
+	lostSync.enter(t)
+	seed := traceOf(t, fileText(t, "mine.plan")).Plan.Seed
 	expectExit(t, app.ExitViolation, "run mine.plan --json --html report.html")
 
 	report := fileText(t, "report.html")

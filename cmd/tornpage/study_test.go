@@ -73,6 +73,7 @@ func TestStudyOfListedArms(t *testing.T) {
 }
 
 func TestStudyRepeatsItsCommandAsTyped(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	const command = "study local/tpcb --seeds 1 --set keys=1000 --warmup 0s --duration 5ms --html s.html"
 	for _, flags := range []string{"", " --crashes 0"} {

@@ -71,9 +71,9 @@ func TestFailureAmongManyFaultsFitsOnAScreen(t *testing.T) {
 }
 
 func TestReportOfOneFaultFits24Lines(t *testing.T) {
+	testtier.FullOnly(t)
 	failedWrites := failingPlan{text: "local/register ops=20\nseed 1\nat 10ms disk db-m/wal eio-write", check: "progress"}
-	plans := []failingPlan{tornByPowerCut, tornByKill, failedWrites}
-	for _, plan := range testtier.Pick(plans[:1], plans) {
+	for _, plan := range []failingPlan{tornByPowerCut, tornByKill, failedWrites} {
 		stdout := plan.enter(t)
 		report, _, _ := strings.Cut(stdout, "\n\n") // the chart follows
 		require.LessOrEqual(t, strings.Count(report, "\n")+1, 24, stdout)
