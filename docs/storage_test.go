@@ -2,6 +2,10 @@ package docs_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -59,5 +63,28 @@ func TestLostWritesOnPages(t *testing.T) {
 			plan, _, _ = strings.Cut(plan, "```")
 			return firstBrokenCheck(t, binary, plan) == "durable"
 		})
+	}
+}
+
+// TestSeedOfTornPageHunt checks that the hunt of failures.md reads a torn page. With -rewrite it finds a seed
+// that does, after which TestFigures updates the rest of the page. More seeds in the command would not do,
+// because a hunt explains only the first that fails, and another check may fail there.
+func TestSeedOfTornPageHunt(t *testing.T) {
+	binary, page := buildCommand(t), readText(t, "failures.md")
+	hunt := regexp.MustCompile(`(?m)^(tornpage hunt local/register --seed )(\d+)( .*)`).FindStringSubmatch(page)
+	require.NotNil(t, hunt)
+	first, err := strconv.ParseUint(hunt[2], 10, 64)
+	require.NoError(t, err)
+
+	command := func(seed uint64) string { return fmt.Sprint(hunt[1], seed, hunt[3]) }
+	seed := reseed.Seed(t, first, func(seed uint64) bool {
+		report := runFigure(t, binary, t.TempDir(), command(seed)+" --shrink 0 # text")[0].Text
+		return regexp.MustCompile(`pages broken: Page \d+ of table \d+ is torn`).MatchString(report)
+	})
+
+	if *rewrite {
+		require.NoError(t, os.WriteFile("failures.md", []byte(strings.ReplaceAll(page, hunt[0], command(seed))), 0o644))
+	} else {
+		require.Equal(t, first, seed, "failures.md no longer shows a torn page; if schedules have changed, run .ci/refresh")
 	}
 }
