@@ -4,13 +4,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/faults"
 	"tornpage/faults/zoo"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
@@ -119,6 +122,7 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
 		{"standby-trusts-killed-entries", slowReplicaReads("tree.items=0 checkpoint.records=10"), `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},
 	}
+	aboutReports := []string{"sender-needs-whole-page", "index-delete-without-conflict", "standby-trusts-killed-entries"}
 
 	var names []string
 	for _, c := range cases {
@@ -130,24 +134,56 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 
 	for _, c := range cases {
 		t.Run(c.bug, func(t *testing.T) {
-			dir, text := t.TempDir(), c.plan
-			if !strings.Contains(text, "tornpage plan") {
-				text = "tornpage plan 1\nseed 1\n" + text + "\n"
-			}
-			require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte(text), 0o644))
-			run := func(bug string) (string, int) {
-				command := exec.CommandContext(t.Context(), program, "run", "case.plan")
-				command.Dir, command.Env = dir, append(os.Environ(), zoo.Env+"="+bug)
-				output, _ := command.CombinedOutput()
-				return string(output), command.ProcessState.ExitCode()
+			plan := strings.ReplaceAll(c.plan, "\t", "") + "\n"
+			if !strings.Contains(plan, "tornpage plan") {
+				plan = "tornpage plan 1\nseed 1\n" + plan
 			}
 
-			output, code := run(c.bug)
-			require.Equal(t, 1, code, output)
-			require.Regexp(t, c.want, output)
+			// Not every schedule reaches the bug. The correct engine must pass with each seed that is tried.
+			want := regexp.MustCompile(c.want)
+			reseed.Plan(t, plan, func(plan string) bool {
+				output, code := runCommand(t, Program{Path: program}, plan)
+				require.Zero(t, code, output)
 
-			output, code = run("")
-			require.Zero(t, code, output)
+				// A report reruns its plan many times, so only the cases about reports get one.
+				faulty := Program{Path: program, Bug: c.bug}
+				output = failedChecks(t, faulty, plan)
+				if output != "" && slices.Contains(aboutReports, c.bug) {
+					output, code = runCommand(t, faulty, plan)
+					require.Equal(t, 1, code, output)
+				}
+
+				t.Log(output)
+				return want.MatchString(output)
+			})
 		})
 	}
+}
+
+// failedChecks runs a plan, and returns the verdicts of the checks that it breaks.
+func failedChecks(t *testing.T, program Program, text string) (verdicts string) {
+	plan, err := faults.Parse(t.Name(), text)
+	require.NoError(t, err)
+
+	p := process{program: program}
+	defer p.end()
+	a, _, err := p.ask(t.Context(), plan, order{})
+	require.NoError(t, err)
+	require.Empty(t, a.Failure)
+
+	for _, v := range a.Verdicts {
+		verdicts += v.String() + "\n"
+	}
+	return verdicts
+}
+
+// runCommand gives a plan to "tornpage run", and returns the output and the exit code.
+func runCommand(t *testing.T, program Program, plan string) (string, int) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte(plan), 0o644))
+
+	command := exec.CommandContext(t.Context(), program.Path, "run", "case.plan", "--no-reruns")
+	command.Dir, command.Env = dir, append(os.Environ(), zoo.Env+"="+program.Bug)
+	output, _ := command.CombinedOutput()
+	return string(output), command.ProcessState.ExitCode()
 }
