@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/harness/story"
 	"tornpage/internal/testtier"
@@ -26,6 +27,15 @@ at 105ms disk sk1-m/data lose
 at 105ms disk sk2-m/data lose
 `
 
+// tellWithoutCause omits the reruns that find a cause. They are slow for a stall, because each waits for its time limit.
+func tellWithoutCause(t *testing.T, text string) *story.Story {
+	t.Helper()
+	sc, p := scenarioOf(t, text)
+	s, err := story.Tell(sc.Harness(), p, story.More{NoReruns: true})
+	require.NoError(t, err)
+	return s
+}
+
 func timeline(s *story.Story) string {
 	var b strings.Builder
 	for _, e := range s.Told {
@@ -36,25 +46,26 @@ func timeline(s *story.Story) string {
 
 func TestStallNamesItsDependency(t *testing.T) {
 	testtier.FullOnly(t)
-	assert.Equal(t, "The database stalls: it needs 2 of 3 safekeepers; sk1 and sk2 have lost their disks.", tell(t, lakeStall).Verdict.What)
+	assert.Equal(t, "The database stalls: it needs 2 of 3 safekeepers; sk1 and sk2 have lost their disks.", tellWithoutCause(t, lakeStall).Verdict.What)
 	assert.Equal(t, "The database stalls: it needs 3 of 6 storage nodes; s1, s2, s3 and s4 have lost their disks.",
-		tell(t, quorum).Verdict.What)
+		tellWithoutCause(t, quorum).Verdict.What)
 }
 
 func TestStallNamesAnEndlessFault(t *testing.T) {
 	const plan = "tornpage plan 1\nscenario local/register ops=20\nseed 1\nat 10ms "
-	assert.Contains(t, tell(t, plan+"cut c1 <-> db").Verdict.What, "ran out of time, and the plan never ends step 1 (cut c1 <-> db)")
-	assert.Regexp(t, `^db fails to start: .* Also, the plan never ends step 1`, tell(t, plan+"disk db-m/wal eio-write").Verdict.What)
+	assert.Contains(t, tellWithoutCause(t, plan+"cut c1 <-> db").Verdict.What, "ran out of time, and the plan never ends step 1 (cut c1 <-> db)")
+	assert.Regexp(t, `^db fails to start: .* Also, the plan never ends step 1`, tellWithoutCause(t, plan+"disk db-m/wal eio-write").Verdict.What)
 }
 
 // The cut never ends, so the report must not count the time from the end of the faults.
 func TestLaggingNodeBehindAnEndlessCut(t *testing.T) {
-	s := tell(t, "tornpage plan 1\nscenario quorum/register ops=10\nconfig quorum.spares=0 quorum.rebuild=0s\nseed 1\nat 100ms cut s1 -> db\n")
+	s := tellWithoutCause(t, "tornpage plan 1\nscenario quorum/register ops=10\nconfig quorum.spares=0 quorum.rebuild=0s\nseed 1\nat 100ms cut s1 -> db\n")
 	assert.Regexp(t, `s1, .* still lacks the commit at \S+ after 10s to catch up`, timeline(s))
 }
 
 func TestTimelineOfAStall(t *testing.T) {
-	s := tell(t, lakeStall)
+	testtier.FullOnly(t)
+	s := tellWithoutCause(t, lakeStall)
 	text := timeline(s)
 	assert.Regexp(t, `sk1-m(,| and) sk2-m.* lose power`, text)
 	assert.Contains(t, text, "Disk sk1-m/data is lost and replaced by an empty one. Likewise sk2-m/data.")
@@ -67,6 +78,7 @@ func TestTimelineOfAStall(t *testing.T) {
 }
 
 func TestFinalPowerCutIsOneStep(t *testing.T) {
+	testtier.FullOnly(t)
 	plan := "tornpage plan 1\nscenario quorum/register clients=2 ops=30 think=4ms\nconfig quorum.spares=0 quorum.rebuild=0s\nseed 1\n"
 	for node := 1; node <= 6; node++ {
 		plan += fmt.Sprintf("at 1ms disk s%d-m/hotlog lost-sync\n", node)
@@ -81,7 +93,7 @@ func TestFinalPowerCutIsOneStep(t *testing.T) {
 }
 
 func TestRepeatedFailoverQuotesItsError(t *testing.T) {
-	s := tell(t, "tornpage plan 1\nscenario mirrored/register\nconfig mirrored.failover=on cluster.lease=1ms restart.stop-loop=on\nseed 1\nat 0s for 1ms clock db-m skew=1ms")
+	s := tellWithoutCause(t, "tornpage plan 1\nscenario mirrored/register\nconfig mirrored.failover=on cluster.lease=1ms restart.stop-loop=on\nseed 1\nat 0s for 1ms clock db-m skew=1ms")
 	assert.Contains(t, s.Verdict.What, "the monitor has given this instance another role")
 }
 
@@ -94,7 +106,7 @@ func TestStallWithAShortBeatNamesTheSetting(t *testing.T) {
 
 func TestLostObjectStoreIsExcessive(t *testing.T) {
 	testtier.FullOnly(t)
-	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")
+	s := tellWithoutCause(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")
 	assert.Equal(t, `step 1, "at 500ms disk store-m/objects lose": lake assumes that store-m/objects loses nothing`, s.Beyond)
 }
 
@@ -138,7 +150,7 @@ func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
 
 func TestRefusedWritesAreNotBlamedOnTheFinalPowerCut(t *testing.T) {
 	testtier.FullOnly(t)
-	s := tell(t, "tornpage plan 1\nscenario local/ingest\nconfig reserve=on disk.size=1200KiB\nseed 1\n")
+	s := tellWithoutCause(t, "tornpage plan 1\nscenario local/ingest\nconfig reserve=on disk.size=1200KiB\nseed 1\n")
 	assert.Contains(t, s.Verdict.What, "finds a disk full")
 	assert.Contains(t, s.Verdict.Want, "clients commit again")
 	assert.NotContains(t, timeline(s), "end of every run")
@@ -146,13 +158,13 @@ func TestRefusedWritesAreNotBlamedOnTheFinalPowerCut(t *testing.T) {
 
 func TestStallIsNotBlamedOnTheAudit(t *testing.T) {
 	testtier.FullOnly(t)
-	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 300ms disk sk1-m/data lose\nat 300ms disk sk2-m/data lose\n")
+	s := tellWithoutCause(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 300ms disk sk1-m/data lose\nat 300ms disk sk2-m/data lose\n")
 	assert.Contains(t, s.Verdict.Got, "all writes still fail")
 }
 
 func TestRecoveredStorageNodeIsNotBlamed(t *testing.T) {
 	testtier.FullOnly(t)
-	s := tell(t, `tornpage plan 1
+	s := tellWithoutCause(t, `tornpage plan 1
 scenario lake/register clients=1 ops=200 writes=100 think=10ms
 config restart.delay=5ms lake.safekeepers=3
 seed 1

@@ -77,7 +77,9 @@ func TestWords(t *testing.T) {
 
 	for _, one := range compared {
 		t.Run(one.name, func(t *testing.T) {
-			s := tell(t, one.text)
+			s := tellWhere(t, one.text, func(s *story.Story) bool {
+				return s.Verdict.Check == one.check && strings.Contains(s.Cause, one.cause)
+			})
 			require.LessOrEqual(t, len(s.Told), 10)
 			require.GreaterOrEqual(t, len(s.Told), 4)
 			file := "testdata/" + one.name + ".txt"

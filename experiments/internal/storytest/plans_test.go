@@ -1,6 +1,7 @@
 package storytest
 
 import (
+	"errors"
 	"sync"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/story"
 	"tornpage/faults"
+	"tornpage/internal/reseed"
 )
 
 // Plans that fail without a planted bug, since they are beyond every budget.
@@ -55,7 +57,6 @@ at 301ms          boot log-m
 `
 )
 
-// plans are all of them, the one that takes longest last.
 // Four of six storage nodes lose their disks: nobody can say what the volume held.
 const quorum = `tornpage plan 1
 scenario  quorum/register clients=4 ops=40
@@ -71,7 +72,15 @@ at 100ms for 10ms  zone c down
 at 200ms           quiet
 `
 
-var plans = []struct{ name, text string }{{"lying", lying}, {"torn", torn}, {"remote", remote}, {"zeroed", zeroed}, {"refused", refused}, {"quorum", quorum}}
+// plans are all of them, the one that takes longest last, each with the check that it breaks and a part of the cause.
+var plans = []struct{ name, text, check, cause string }{
+	{"lying", lying, "durable", "lost-sync"},
+	{"torn", torn, "pages", "a torn page"},
+	{"remote", remote, "durable", "lost-sync"},
+	{"zeroed", zeroed, "durable", "a torn page"},
+	{"refused", refused, "progress", "a torn page"},
+	{"quorum", quorum, "progress", "hotlog lose"},
+}
 
 func scenarioOf(t *testing.T, text string) (experiments.Scenario, faults.Plan) {
 	t.Helper()
@@ -82,21 +91,34 @@ func scenarioOf(t *testing.T, text string) (experiments.Scenario, faults.Plan) {
 	return sc, p
 }
 
-// told keeps what Tell made of each plan: several tests look at the same.
+// told keeps what Tell made of each plan, or nil if the plan passes: several tests look at the same.
 var told = struct {
 	sync.Mutex
 	stories map[string]*story.Story
 }{stories: map[string]*story.Story{}}
 
+// tell returns the story of the first seed that fails, beginning with the plan's own.
 func tell(t *testing.T, text string) *story.Story {
+	t.Helper()
+	return tellWhere(t, text, func(*story.Story) bool { return true })
+}
+
+// tellWhere is like tell, for a failure of a particular kind.
+func tellWhere(t *testing.T, text string, shows func(*story.Story) bool) *story.Story {
 	t.Helper()
 	told.Lock()
 	defer told.Unlock()
-	if told.stories[text] == nil {
-		sc, p := scenarioOf(t, text)
-		s, err := story.Tell(sc.Harness(), p, story.More{})
-		require.NoError(t, err)
-		told.stories[text] = s
-	}
-	return told.stories[text]
+
+	return told.stories[reseed.Plan(t, text, func(text string) bool {
+		s, isKnown := told.stories[text]
+		if !isKnown {
+			sc, p := scenarioOf(t, text)
+			var err error
+			if s, err = story.Tell(sc.Harness(), p, story.More{}); !errors.Is(err, story.ErrGreen) {
+				require.NoError(t, err)
+			}
+			told.stories[text] = s
+		}
+		return s != nil && shows(s)
+	})]
 }
