@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func TestTrialsLeaveOutProductionHardware(t *testing.T) {
@@ -68,6 +69,7 @@ func TestLakeGrowsWithItsCores(t *testing.T) {
 }
 
 func TestFailoverOfMirroredNamesTheTimeOfRDS(t *testing.T) {
+	testtier.FullOnly(t)
 	for fault, isNamed := range map[string]bool{"at 100ms power-off db-m": true, "at 100ms kill monitor": false} {
 		plan, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario mirrored/tpcb\nseed 1\n"+fault+"\n")
 		require.NoError(t, err)

@@ -45,6 +45,7 @@ func imagesBelow(blocks uint32) local.ImagePolicy {
 }
 
 func TestPolicySeesTheFullSizeServer(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
 		return imagesBelow(820)
 	}), 2)
@@ -72,6 +73,7 @@ func assertReplaysDamage(t *testing.T, a *Arm) {
 
 // Each of these blocks is one of 16 that a simulated page stands for, and the simulation follows at most one of them.
 func TestRareUnprotectedWriteIsTorn(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, block := range []uint32{800, 801} {
 		r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
 			return local.ImagePolicy{OnChange: func(p local.PageState) bool { return p.ID.Block != block && p.LastImage <= p.RedoStart }}
@@ -156,6 +158,7 @@ func TestPolicyWithALimitOfUptime(t *testing.T) {
 
 // The real server needs at most 10 images in 10 ms. The 16 copies of several pages must not use up the tokens before the timer fires.
 func TestPolicyWithAFineTimerIsNotCalledUnsafe(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(_ *scenario.Env, m host.Machine) local.ImagePolicy {
 		var tokens int
 		m.Go("refill", func() {
@@ -179,6 +182,7 @@ func TestPolicyWithAFineTimerIsNotCalledUnsafe(t *testing.T) {
 
 // The server wants about 450 images a second. However a policy grants 100, the simulated pages must get only their share.
 func TestLimitOnARateHoldsAtFullSize(t *testing.T) {
+	testtier.FullOnly(t)
 	const perSecond = 100
 	for name, newLimit := range map[string]func(m host.Machine, tokens *float64) (refill func()){
 		"each second": func(m host.Machine, tokens *float64) func() {
@@ -223,6 +227,7 @@ func TestLimitOnARateHoldsAtFullSize(t *testing.T) {
 }
 
 func TestPolicySeesTheKindOfRecord(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, _ host.Machine) local.ImagePolicy {
 		return local.ImagePolicy{OnChange: func(p local.PageState) bool {
 			if p.Record == (wal.Kind{Rmgr: wal.RmgrHeap, Info: wal.InfoHeapInsert}) {
@@ -241,6 +246,7 @@ func TestPolicySeesTheKindOfRecord(t *testing.T) {
 
 // The run follows one call in 16, so neither a period of 16 calls nor 16 calls at one instant may bias it.
 func TestPolicyWithACounterOrARateLimit(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, m host.Machine) local.ImagePolicy {
 		var calls, atOnce int
 		var latest time.Duration
@@ -265,6 +271,7 @@ func TestPolicyWithACounterOrARateLimit(t *testing.T) {
 
 // On the real server, the tellers' pages change too often to leave a cache of 256 pages.
 func TestPolicyWithACacheKeepsHotPages(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, _ host.Machine) local.ImagePolicy {
 		var slots [256]page.ID
 		return local.ImagePolicy{OnChange: func(p local.PageState) bool {
@@ -284,6 +291,7 @@ func TestPolicyWithACacheKeepsHotPages(t *testing.T) {
 
 // Redo starts one checkpoint earlier than it must, so it needs the images of every interval, also those of hot pages.
 func TestPolicyWithALaggingRedoStart(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
 		var latest wal.LSN
 		return local.ImagePolicy{
@@ -343,6 +351,7 @@ func TestLimitOfAnyDesignIsFoundOrScaled(t *testing.T) {
 }
 
 func TestLakeVolumesCoverWholeLayerCycles(t *testing.T) {
+	testtier.FullOnly(t)
 	study := func(settings string) *Arm {
 		r, err := Study{Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipAlternatives: true,
 			Settings: Settings("design=lake workload=tpcb fpw=off keys=2000 clients=4 " + settings)}.Run(t.Context(), Options{Workers: 1})

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/stats"
+	"tornpage/internal/testtier"
 )
 
 // measurementOf returns a second of 100 intervals.
@@ -66,6 +67,7 @@ func TestSlowlyRisingLagIsNotKeepingUp(t *testing.T) {
 }
 
 func TestBackupForcesImagesUnderEveryProtection(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, err := experiments.Find("local/tpcb")
 	require.NoError(t, err)
 	r, err := Study{
@@ -137,12 +139,14 @@ func TestRestoreIsNotBlamedOnThePowerCut(t *testing.T) {
 }
 
 func TestPacedClientsShowNoSteadiness(t *testing.T) {
+	testtier.FullOnly(t)
 	r, _ := runSmall(t, Study{}, "local/tpcb", "")
 	require.True(t, r.has(ThroughputVariation) && r.has(CheckpointInterval))
 	assert.Empty(t, r.storageTables())
 }
 
 func TestRewindNeedsChecksumsOrHints(t *testing.T) {
+	testtier.FullOnly(t)
 	_, summary := runSmall(t, Study{Factors: []Factor{Vary("wal_log_hints", "on", "off")}}, "streaming/tpcb", "checksums=off")
 	assert.Contains(t, summary, "cannot use pg_rewind with wal_log_hints=off")
 }

@@ -15,9 +15,11 @@ import (
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
+	"tornpage/internal/testtier"
 )
 
 func TestCheckpointBeginsWithABurst(t *testing.T) {
+	testtier.FullOnly(t)
 	// The window ends soon after the first checkpoint began, when a lag of 100 ms has made several times as many pages due.
 	r := runOneSeed(t, "workload=tpcb keys=20000 clients=4 rate=200 checkpoint.time=3s warmup=2900ms duration=120ms fpw=off",
 		Vary("checkpoint.lag", "0s", "100ms"))
@@ -73,6 +75,7 @@ func TestTailIsTakenFromTheSizeAtWhichItSettles(t *testing.T) {
 
 // Page images overload this disk after each checkpoint, and the backlog grows with the length of that burst.
 func TestScalingDoesNotHideABacklog(t *testing.T) {
+	testtier.FullOnly(t)
 	s := Study{Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, Settings: Settings("design=local workload=tpcb keys=80000 clients=8 rate=400 " +
 		"checkpoint.time=20s disk.wal.mbps=2.5 tpcb.branches=80 warmup.transactions=0")}
 	runDividedBy := func(scale float64) *Result {

@@ -171,12 +171,8 @@ func TestRedoThatTrailsHasCyclesOfOneCheckpoint(t *testing.T) {
 }
 
 func TestWindowGrowsUntilAHiddenCycleRepeats(t *testing.T) {
-	designs := []string{"local"}
-	if testtier.Full() {
-		designs = append(designs, "lake")
-	}
-
-	for _, design := range designs {
+	testtier.FullOnly(t)
+	for _, design := range []string{"local", "lake"} {
 		t.Run(design, func(t *testing.T) {
 			// The third has images only before the usual window, and the fourth only after it.
 			storages := []rareImages{{n: 1}, {n: 5}, {n: 13, first: 1}, {n: 14, first: 14}, {n: 1000, first: 1}}
@@ -208,6 +204,7 @@ func TestDefaultServerReachesASteadyState(t *testing.T) {
 
 // Recovery is several times longer in some intervals of a hidden cycle than in others, and the window may end in any of them.
 func TestRecoveryDoesNotDependOnThePhaseOfAHiddenCycle(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyRareImages(t, "local", wholeCycles+"disk.sector=8KiB",
 		rareImages{n: 4}, rareImages{n: 4, first: 1}, rareImages{n: 4, first: 2}, rareImages{n: 4, first: 3}, rareImages{n: 1})
 
@@ -219,6 +216,7 @@ func TestRecoveryDoesNotDependOnThePhaseOfAHiddenCycle(t *testing.T) {
 }
 
 func TestRecoveryIsWithheldIfRedoIsHidden(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyRareImages(t, "mirrored", wholeCycles+"disk.sector=8KiB", rareImages{n: 4})
 
 	assert.Positive(t, imagesOf(r.Arms[0]))
@@ -226,12 +224,14 @@ func TestRecoveryIsWithheldIfRedoIsHidden(t *testing.T) {
 }
 
 func TestFixedWindowKnowsTheCycleOfTheDesign(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyRareImages(t, "local", "disk.sector=8KiB duration=1200ms", rareImages{n: 1, holdsRedo: true}, rareImages{n: 20, holdsRedo: true})
 
 	assert.Contains(t, strings.Join(r.Summary, "\n"), "The window does not cover whole checkpoint cycles with images=b,")
 }
 
 func TestImagesOfAUsersDesignAreNotExtrapolated(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyRareImages(t, "local", "disk.sector=8KiB window=fixed", rareImages{n: 100}, rareImages{n: 200})
 	for _, a := range r.Arms {
 		a.Points[0].Metrics[Checkpoints] = 0 // as in a cycle that is too long to simulate
