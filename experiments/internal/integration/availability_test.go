@@ -88,6 +88,7 @@ func TestStallBetweenFaultsIsFound(t *testing.T) {
 
 // The database serves in each plan. Only the clients' timeout is too short for a slow server, or long for a lost one.
 func TestClientTimeoutIsNoStall(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, text := range []string{
 		"scenario local/register\nconfig disk.sync=50ms\nat 2s for 40s disk db-m/wal slow=4x",
 		"scenario local/register timeout=20ms\nconfig disk.profile=hdd\nat 1s for 8s disk db-m/wal slow=4x",
@@ -102,6 +103,7 @@ func TestClientTimeoutIsNoStall(t *testing.T) {
 
 // Each of these stalled until its faults ended, and passed.
 func TestRepairsEndUnderLastingFaults(t *testing.T) {
+	testtier.FullOnly(t)
 	const lostQuorum = "at 300ms zone c down\nat 300ms power-off s2-m\n"
 	const slowRegister = "at 250ms disk metadata-m/objects sync-delay=100ms\n"
 
@@ -140,6 +142,7 @@ at 10s quiet
 
 // One monitor gave up on a writer that it did not hear, one kept granting its lease, and the third was away. They used to stay like that.
 func TestTwoMonitorsAgreeOnTheWriter(t *testing.T) {
+	testtier.FullOnly(t)
 	_, plan := parsePlan(t, `scenario failover/register
 config cluster.monitors=3
 seed 1
@@ -152,6 +155,7 @@ at 4s quiet
 
 // A client used to draw the same unresponsive proxy again and again.
 func TestClientLeavesPausedProxy(t *testing.T) {
+	testtier.FullOnly(t)
 	for seed := range 8 {
 		_, plan := parsePlan(t, fmt.Sprintf("scenario cache/register clients=1 timeout=1500ms\nseed %d\nat 200ms pause proxy1\nat 5s quiet\n", seed))
 		runGreen(t, plan, run.Options{})
@@ -160,6 +164,7 @@ func TestClientLeavesPausedProxy(t *testing.T) {
 
 // The mirror answers just in time, so it is kept, and each commit waits for several of its answers.
 func TestSlowMirrorIsNoStall(t *testing.T) {
+	testtier.FullOnly(t)
 	for seed, fault := range map[int]string{2: "disk vol2-m/volume sync-delay=180ms", 6: "link standby -> db delay=180ms"} {
 		_, plan := parsePlan(t, fmt.Sprintf("scenario mirrored/register\nseed %d\nat 300ms for 8s %s\n", seed, fault))
 		runGreen(t, plan, run.Options{})
@@ -191,6 +196,7 @@ func TestHuntsLeaveFaultsInPlace(t *testing.T) {
 }
 
 func TestDrainTruncatesTables(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, workload := range []string{"local/mixed", "streaming/mixed", "quorum/register table=indexed"} {
 		_, plan := parsePlan(t, "scenario "+workload+" keys=16 ops=200 think=5ms drain=30\nconfig heap.lines=4 pool.pages=64\nseed 1\n")
 		require.GreaterOrEqual(t, runGreen(t, plan, run.Options{}).Marks["vacuum.cut"], uint64(3), workload)

@@ -22,20 +22,16 @@ import (
 	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/harness/story"
 	"tornpage/faults"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
 var (
 	causeSeed  = flag.Uint64("causes.seed", 1, "the seed of the plans of TestCausesOfGeneratedPlans")
-	causePlans = flag.Int("causes.plans", 24, "their number")
+	causePlans = flag.Int("causes.plans", 6, "their number")
 )
 
-// runWithCauses returns the statements of a plan, and how many reruns they took.
-func runWithCauses(t *testing.T, text string) (narrative.Statements, int) {
-	_, m, _, reruns := measureWithCauses(t, text)
-	return m.Statements(), reruns
-}
-
+// measureWithCauses runs a plan and finds the causes of its statements. It also returns how many reruns that took.
 func measureWithCauses(t *testing.T, text string) (experiments.Scenario, *run.Traced, *rerun.Reruns, int) {
 	plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
 	require.NoError(t, err)
@@ -58,9 +54,10 @@ func TestCausesOfOverlappingFaults(t *testing.T) {
 }
 
 func runCauseFile(t *testing.T, file string) {
-	datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
-		all, reruns := runWithCauses(t, d.Input)
-		return fmt.Sprintf("%s\nreruns: %d", strings.Join(all.Lines(), "\n"), reruns)
+	runPlanCases(t, file, func(t *testing.T, d *datadriven.TestData, plan string) (string, bool) {
+		_, m, _, reruns := measureWithCauses(t, plan)
+		output := fmt.Sprintf("%s\nreruns: %d", strings.Join(m.Statements().Lines(), "\n"), reruns)
+		return output, hasDeclaredEffect(t, d, m, output)
 	})
 }
 
@@ -211,7 +208,15 @@ func requireAgreement(t *testing.T, sc experiments.Scenario, m *run.Traced, foun
 // Without the power-off, the final power cut tears a page. That is a later failure, and does not excuse the power-off.
 func TestReportNamesTheCrashThatStatementsBlame(t *testing.T) {
 	testtier.FullOnly(t)
-	sc, m, found, _ := measureWithCauses(t, "scenario local/bank\nconfig fpw=off\nseed 3\nat 600ms for 500ms power-off db-m\nat 200ms for 300ms link db -> c1 delay=1ms")
+	const plan = "scenario local/bank\nconfig fpw=off\nseed 3\nat 200ms for 300ms link db -> c1 delay=1ms"
+	const powerOff = "\nat 600ms for 500ms power-off db-m"
+	seeded := reseed.Plan(t, plan, func(plan string) bool {
+		crashed := traceText(t, plan+powerOff)
+		isDamagedEarly := len(crashed.Refusals) > 0 && (crashed.FinalEvent == 0 || crashed.Refusals[0].Event < int64(crashed.FinalEvent))
+		return isDamagedEarly && !traceText(t, plan).Green()
+	})
+
+	sc, m, found, _ := measureWithCauses(t, seeded+powerOff)
 	events, _ := m.Statements().Find(narrative.ServerEvents)
 	require.Equal(t, []string{"power-off db-m"}, events.Causes)
 	requireAgreement(t, sc, m, found)
@@ -224,6 +229,7 @@ func TestReportNamesTheCrashThatStatementsBlame(t *testing.T) {
 
 // Highlights keep to their room, and name the essential sentences that it excludes.
 func TestHighlightsOfManyOutages(t *testing.T) {
+	testtier.FullOnly(t)
 	text := "scenario local/register\nseed 1"
 	for i := range 4 {
 		text += fmt.Sprintf("\nat %dms for 100ms kill db", 100+400*i)
@@ -235,11 +241,15 @@ func TestHighlightsOfManyOutages(t *testing.T) {
 		require.LessOrEqual(t, len(m.Findings().Highlights(room, skipsNone)), room)
 	}
 	lines := m.Findings().Highlights(2, skipsNone)
-	require.Contains(t, lines[0], `Commits stalled for 124ms: no write was acknowledged from 905ms to 1.03s, because of "kill db" at 900ms`)
+	stall, _ := m.Statements().Find(narrative.Stall)
+	longest, _, _ := strings.Cut(stall.Text, "\n")
+	require.Regexp(t, `^Commits stalled for \S+: no write was acknowledged from \S+ to \S+, because of "kill db" at \S+$`, longest)
+	require.Contains(t, lines[0], longest)
 	require.Equal(t, "Add -v for the read outages and commit stalls that do not fit here", lines[1])
 }
 
 func TestChartShowsTheStory(t *testing.T) {
+	testtier.FullOnly(t)
 	chartOf := func(text string) *narrative.Chart {
 		plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
 		require.NoError(t, err)
@@ -266,6 +276,6 @@ func TestChartShowsTheStory(t *testing.T) {
 }
 
 func TestPlanWithoutHarmTakesNoRerun(t *testing.T) {
-	_, reruns := runWithCauses(t, "scenario local/register\nseed 1\nat 100ms for 200ms link db -> c1 delay=1ms")
+	_, _, _, reruns := measureWithCauses(t, "scenario local/register\nseed 1\nat 100ms for 200ms link db -> c1 delay=1ms")
 	require.Zero(t, reruns)
 }

@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -67,6 +68,7 @@ config checkpoint.time=30s checkpoint.records=0 pool.pages=1024`)
 
 // A standby retries at once after the first failure, and then at the interval.
 func TestStandbyPacesItsRetries(t *testing.T) {
+	testtier.FullOnly(t)
 	times := markTimes(t, "scenario streaming/register ops=2000\nconfig standby.retry=5s\nat 300ms for 10ms kill db")
 	followed := times["standby.followed"]
 	require.Greater(t, len(followed), 1)
@@ -75,6 +77,7 @@ func TestStandbyPacesItsRetries(t *testing.T) {
 
 // PostgreSQL keeps a silent replication connection for 60 s, so a partition costs only its own length.
 func TestStandbyOutlastsShortPartition(t *testing.T) {
+	testtier.FullOnly(t)
 	for config, connections := range map[string]uint64{"": 2, "standby.receiver-timeout=500ms": 3, "standby.sender-timeout=500ms": 3} {
 		plan := planOf(t, "scenario streaming/tpcb keys=2000 clients=4 rate=50 measure=on duration=4s\n"+
 			"config standby.retry=1ms "+config+"\nat 1s for 1s cut db <-> db2")

@@ -69,6 +69,7 @@ func sideOf(name string, p faults.Plan) run.Side {
 // Two plans that differ from event n on stand for a program that is not
 // deterministic: the search must find the event that a look at all finds.
 func TestFirstDifference(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	p, err := experiments.Set(sc.Plan(3), "ops", "300")

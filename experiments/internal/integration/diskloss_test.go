@@ -11,10 +11,12 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // A lost disk forces the promotion of a standby that lacks commits. The run must count them, and fail only under a demand.
 func TestTableWorkloadsDoNotOverlookALostCommit(t *testing.T) {
+	testtier.FullOnly(t)
 	const steps = "\nseed 1\nat 500ms for 400ms cut db <-> db2\nat 560ms cancel db\nat 600ms for 10ms power-off db-m\nat 605ms disk db-m/wal lose\n"
 	sc, plan := parsePlan(t, "scenario streaming/bank\nconfig streaming.like=postgres"+steps)
 	lenient, err := sc.Run(plan, run.Options{})

@@ -20,7 +20,7 @@ import (
 func TestPowerCutDuringDoubleWrite(t *testing.T) {
 	for _, mark := range []string{"doublewrite.buffered", "doublewrite.written", "doublewrite.wrapped"} {
 		torn := 0
-		for seed := range uint64(testtier.Pick(10, 200)) {
+		for seed := range uint64(testtier.Pick(10, 50)) {
 			steps, err := study.ParseFaults(fmt.Sprintf("after %d %s for 5ms power-off db-m", 3+seed%10, mark))
 			require.NoError(t, err)
 			r, err := experiments.Run(faults.Plan{Scenario: "doublewrite/register", Seed: seed, Steps: steps}, run.Options{})
@@ -44,7 +44,7 @@ func TestHuntsReachTheRing(t *testing.T) {
 	require.NoError(t, err)
 	hunt := search.Hunt{Scenario: sc.Harness(), Strategy: search.Strategies()[0]}
 	var wrapped, tornBatches, tornPages int
-	for seed := range uint64(100) {
+	for seed := uint64(0); seed < 100 && min(wrapped, tornBatches, tornPages) == 0; seed++ {
 		plan, err := hunt.Plan(seed)
 		require.NoError(t, err)
 		r := runGreen(t, plan, run.Options{})

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 const (
@@ -95,6 +96,7 @@ func valuesOf(sc experiments.Scenario, s scenario.Setting) (all []string) {
 // TestEverySettingIsDrawn checks that each design's hunts draw every setting that it accepts, and
 // every value of a switch or a list. A plan that leaves a setting out has its default value.
 func TestEverySettingIsDrawn(t *testing.T) {
+	testtier.FullOnly(t)
 	byDesign := map[string][]experiments.Scenario{}
 	for _, sc := range experiments.Scenarios() {
 		if sc.Design().Faults != nil && sc.Name != torndemo.Name {

@@ -37,6 +37,7 @@ func TestCrashAtEveryEvent(t *testing.T) {
 
 // TestCrashAtEveryEventRemote: each machine of storage remote in turn.
 func TestCrashAtEveryEventRemote(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, machine := range []string{"log-m", "db-m", "pages-m", "replica-m"} {
 		t.Run(machine, func(t *testing.T) {
 			marks := everyEvent(t, shortRemote, machine, 200)

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func measureText(t *testing.T, scenarioLine, rest string) *run.Traced {
@@ -52,6 +53,7 @@ at 5s quiet`)
 
 // PostgreSQL starts a new WAL receiver only when replay has caught up.
 func TestStandbyReplaysBeforeItReconnects(t *testing.T) {
+	testtier.FullOnly(t)
 	for like, stalls := range map[string]bool{"postgres": true, "strict": false} {
 		m := measureText(t, "streaming/register", "config streaming.like="+like+`
 at 200ms for 4s disk db2-m/data stall
@@ -65,6 +67,7 @@ at 5s quiet`)
 
 // The standby's disk ignores fsyncs, so the failover loses commits that it had confirmed. Some belong to the setup.
 func TestLostConfirmedSetupIsAFailure(t *testing.T) {
+	testtier.FullOnly(t)
 	m := measureText(t, "streaming/bank clients=4 keys=40 think=2ms ops=200", `config streaming.like=postgres standby.promote=on wal.segment=1MiB
 config standby.pool.pages=256 checkpoint.records=200000
 after 1 copy.finished on db2 +5ms for 300ms disk db2-m/wal lost-sync
@@ -89,6 +92,7 @@ func TestServiceSaysWhatItExcused(t *testing.T) {
 
 // The paused node resumes and completes the quorum while a healthy one is still in a slow sync.
 func TestServiceExcusesARunningSync(t *testing.T) {
+	testtier.FullOnly(t)
 	for design, node := range map[string]string{"lake": "sk2", "quorum": "s2"} {
 		p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario "+design+"/register ops=150\nseed 1\n"+
 			"config disk.sync=20ms disk.sync-tail=10\nat 400ms for 500ms pause "+node+"\n")
@@ -113,6 +117,7 @@ func TestRowsThatDoNotFitAreRefusedOnBothTables(t *testing.T) {
 
 // Without restartpoints, the standby's disk would be full before it has caught up.
 func TestLaggingStandbyMakesRestartpoints(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, like := range []string{"postgres", "strict"} {
 		runCleanPlan(t, "streaming/register", "config streaming.like="+like+` standby.sync=off wal.held=1GiB disk.size=1MiB value.bytes=900 reserve=on
 at 2s for 15s power-off db2-m
@@ -121,8 +126,9 @@ at 25s quiet`, run.Options{})
 }
 
 func TestSlowSafekeeperStallsNoCommit(t *testing.T) {
-	// Under other seeds, a commit may need a page from a pageserver that is still leaving that safekeeper.
-	sc, plan := parsePlan(t, "scenario lake/register\nseed 4\nat 3s for 5s nic sk1-m slow=10000x\nat 10s quiet\n")
+	testtier.FullOnly(t)
+	// The pool holds every page. Otherwise a commit could need one from a pageserver that is still leaving that safekeeper.
+	sc, plan := parsePlan(t, "scenario lake/register\nconfig pool.pages=1024\nseed 1\nat 3s for 5s nic sk1-m slow=10000x\nat 10s quiet\n")
 	m, err := sc.Trace(plan, run.Options{})
 	require.NoError(t, err)
 	require.True(t, m.Green(), "%v", m.Worst())
@@ -154,6 +160,7 @@ func TestSyncRetryFailsOnlyTheCheckpoint(t *testing.T) {
 }
 
 func TestWriterFreesWALWhileItRefusesWrites(t *testing.T) {
+	testtier.FullOnly(t)
 	r := runCleanPlan(t, "streaming/register", "config standby.sync=off wal.held=1GiB disk.size=1MiB reserve=on\nat 1s for 25s power-off db2-m", run.Options{})
 	require.Positive(t, r.Marks["local.space-returned"])
 }
@@ -177,6 +184,7 @@ at 1200ms disk db-m/data lose`, run.Options{})
 }
 
 func TestLossOfTheOnlyCopyIsAFailure(t *testing.T) {
+	testtier.FullOnly(t)
 	m := measureText(t, "streaming/bank", `config streaming.like=postgres standby.promote=on
 at 1300ms for 600ms power-off db-m
 at 1700ms disk db2-m/wal lose`)

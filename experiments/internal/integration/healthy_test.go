@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
@@ -58,6 +59,7 @@ func TestHealthyRunsAreQuiet(t *testing.T) {
 }
 
 func TestSavedPlansKeepTheirStress(t *testing.T) {
+	testtier.FullOnly(t)
 	const steps = "at 1100ms for 10ms kill db"
 	replay := func(p faults.Plan) uint64 {
 		sc, err := experiments.Find(p.Scenario)
@@ -120,6 +122,7 @@ func TestEndsOfRangesPassOrAreNamed(t *testing.T) {
 
 // Commands warn that a setting of benchmark runs has no effect in an ordinary run, and the test of ranges skips it.
 func TestBenchmarkSettingsDoNotChangeOrdinaryRuns(t *testing.T) {
+	testtier.FullOnly(t)
 	tried := map[string]bool{}
 	for _, sc := range experiments.Scenarios() {
 		plain := faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}
@@ -155,6 +158,7 @@ func valuesToTry(least, most string) []string {
 
 // A setting is named as the cause only if reruns show that the failure needs nothing else.
 func TestUnfitSettingsHideNoOtherFailure(t *testing.T) {
+	testtier.FullOnly(t)
 	for name, c := range map[string]struct{ scenario, text, key string }{
 		"a stall that is there anyway": {"lake/register", "config lake.wal-rate=1 pool.pages=77", "pool.pages"},
 		"a stall that needs a fault":   {"local/register", "config disk.size=2MiB\nat 20ms disk db-m/data full", "disk.size"},

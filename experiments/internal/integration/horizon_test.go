@@ -13,9 +13,11 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func TestFaultsBeyondTheHorizon(t *testing.T) {
+	testtier.FullOnly(t)
 	const lostWAL = "at 500ms disk db-m/wal lose\n"
 	for _, c := range []struct {
 		name, scenario, steps string

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func TestIndexedTableIsJudgedAmongSplitsAndVacuum(t *testing.T) {
@@ -32,6 +33,7 @@ func TestPlansWithoutTheSettingKeepTheThinTable(t *testing.T) {
 }
 
 func TestIndexedTableAllowsOnlyTheLossesOfItsSettings(t *testing.T) {
+	testtier.FullOnly(t)
 	for config, steps := range map[string]string{
 		"synchronous-commit=off":              "at 300ms for 20ms power-off db-m",
 		"standby.sync=off standby.promote=on": "at 200ms for 200ms cut db <-> db2\nat 300ms for 300ms kill db",
@@ -46,6 +48,7 @@ func TestIndexedTableAllowsOnlyTheLossesOfItsSettings(t *testing.T) {
 }
 
 func TestHuntsDrawTheTableThatIsSet(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	countIndexed := func(c search.Correlated) (n int) {

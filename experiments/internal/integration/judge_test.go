@@ -14,15 +14,21 @@ import (
 )
 
 // TestDemands prints what plans show about their demands. The runs keep no log for statements, on which no verdict may depend.
+// The whole output is a case's effect, so -rewrite changes only seeds.
 func TestDemands(t *testing.T) {
-	datadriven.RunTest(t, "testdata/demands", func(t *testing.T, d *datadriven.TestData) string {
-		sc, plan := parsePlan(t, d.Input+"\n")
+	runPlanCases(t, "testdata/demands", func(t *testing.T, d *datadriven.TestData, text string) (string, bool) {
+		sc, plan := parsePlan(t, text+"\n")
 		m, err := sc.Harness().Trace(plan, run.Options{SkipStatements: true})
 		require.NoError(t, err)
 
 		var out strings.Builder
 		for _, g := range scenario.ReadDemand(scenario.NewValues(plan, nil)).List() {
-			switch v := dbrun.Judge(m, g); {
+			v := dbrun.Judge(m, g)
+			if !v.Green() {
+				require.NotRegexp(t, fmt.Sprintf("(?m)^%v: (held|not tested)", g), d.Expected, "%s, seed %d: %v", d.Pos, plan.Seed, v)
+			}
+
+			switch {
 			case v.Vacuous():
 				fmt.Fprintf(&out, "%v: not tested\n", g)
 			case v.Evidence.Anomaly == scenario.Stalls:
@@ -33,7 +39,9 @@ func TestDemands(t *testing.T) {
 				fmt.Fprintf(&out, "%v: %s %v\n", g, v.Check, v.Result)
 			}
 		}
-		return out.String()
+
+		isNewCase := d.Expected == ""
+		return out.String(), isNewCase || out.String() == d.Expected
 	})
 }
 

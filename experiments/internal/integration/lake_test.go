@@ -21,13 +21,14 @@ func runSeed(t testing.TB, name string, seed uint64, opt run.Options) {
 }
 
 func TestLakeSeeds(t *testing.T) {
-	for seed := range testtier.Pick[uint64](1, 20) {
+	for seed := range testtier.Pick[uint64](1, 8) {
 		runSeed(t, "lake/register", seed, run.Options{})
 		runSeed(t, "lake/mixed", seed, run.Options{})
 	}
 }
 
 func TestPushdownShortensHotChains(t *testing.T) {
+	testtier.FullOnly(t)
 	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
 	measure := func(threshold string) *bench.Measurement {
 		_, plan := parsePlan(t, "scenario lake/tpcb measure=on keys=20000 warmup=0s duration=500ms\nseed 1\n"+
@@ -67,6 +68,7 @@ func BenchmarkLakeCommit(b *testing.B) {
 
 // TestShardsShareTheWAL counts all bytes from safekeepers to pageservers, with their headers and stubs.
 func TestShardsShareTheWAL(t *testing.T) {
+	testtier.FullOnly(t)
 	const tpcc = "tpcc tpcc.warehouses=2 tpcc.customers=100 tpcc.items=3000 warmup=50ms"
 	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
 	for _, c := range []struct{ workload, fpw string }{

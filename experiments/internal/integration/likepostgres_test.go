@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // postgresAnomalies has a plan for each anomaly. number is the figure of the statement that reports it,
@@ -81,6 +82,7 @@ func TestCancelNeedsLikePostgres(t *testing.T) {
 
 // A restarted standby reads snapshots that its earlier feedback has released, so replay may have to wait for them.
 func TestRewoundStandbyDoesNotFailTheFeedbackCheck(t *testing.T) {
+	testtier.FullOnly(t)
 	runCleanPlan(t, "streaming/mixed clients=8 keys=48 think=2ms ops=500 writes=40", `
 config streaming.like=postgres streaming.wake-delay=1ms standby.sync=off standby.pool.pages=256 feedback.every=2ms
 config checkpoint.records=300 wal.segment=16KiB disk.cache=1 disk.profile=gp3 value.bytes=900
@@ -93,6 +95,7 @@ after 480 client.operation quiet`, run.Options{})
 
 // A standby that lacks cancelled commits is promoted under every workload. The loss fails the run only under a demand.
 func TestTableWorkloadsFollowAFailoversLoss(t *testing.T) {
+	testtier.FullOnly(t)
 	const maxSeeds = 10
 	for _, workload := range []string{"bank", "tpcb", "mixed", "isolation", "sql", "sqlgen"} {
 		t.Run(workload, func(t *testing.T) {

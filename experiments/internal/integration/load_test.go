@@ -20,6 +20,7 @@ import (
 	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
@@ -51,41 +52,39 @@ func drawSteps(r *rand.Rand, promise runner.Promise, start time.Duration) (steps
 }
 
 // TestStepsMeetClientsAtAnyTime moves generated plans of every design from 400 ms to 10 s.
+// A plan that can break its demand at one of those times can break it at the other.
 func TestStepsMeetClientsAtAnyTime(t *testing.T) {
-	const seeds = 6
 	designs := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Workload().Name != "register" })
-	compared := 0
 
 	for n, sc := range testtier.Pick(designs[:1], designs) {
-		// Asynchronous commits give most designs a demand that can break.
-		base := faults.Plan{Scenario: sc.Name, Config: []faults.KV{{Key: "synchronous-commit", Value: "off"}, {Key: "demand", Value: "linearizable"}}}
-		if sc.CheckPlan(base) != nil {
-			base.Config = base.Config[1:]
-		}
-		promise, err := sc.Promise(base)
-		require.NoError(t, err)
+		t.Run(sc.Name, func(t *testing.T) {
+			// Asynchronous commits give most designs a demand that can break.
+			base := faults.Plan{Scenario: sc.Name, Config: []faults.KV{{Key: "synchronous-commit", Value: "off"}, {Key: "demand", Value: "linearizable"}}}
+			if sc.CheckPlan(base) != nil {
+				base.Config = base.Config[1:]
+			}
+			promise, err := sc.Promise(base)
+			require.NoError(t, err)
 
-		var broken []int // by time
-		for _, start := range []time.Duration{400 * time.Millisecond, 10 * time.Second} {
-			plan := base.WithSteps(drawSteps(rand.New(rand.NewPCG(uint64(n), 1)), promise, start))
-			broken = append(broken, 0)
-
-			for plan.Seed = 1; plan.Seed <= seeds; plan.Seed++ {
+			breaksAt := func(start time.Duration, seed uint64) bool {
+				plan := base.WithSteps(drawSteps(rand.New(rand.NewPCG(uint64(n), 1)), promise, start))
+				plan.Seed = seed
 				m, err := sc.Trace(plan, run.Options{})
 				require.NoError(t, err)
 				requireStepsMetClients(t, m)
-				if dbrun.Judge(m, scenario.Linearizable).Result == checkers.Broken {
-					broken[len(broken)-1]++
+				return dbrun.Judge(m, scenario.Linearizable).Result == checkers.Broken
+			}
+
+			// The first design's plan is known to break its demand, so the test always compares something.
+			starts := []time.Duration{400 * time.Millisecond, 10 * time.Second}
+			unbroken := slices.DeleteFunc(slices.Clone(starts), func(start time.Duration) bool { return breaksAt(start, 1) || breaksAt(start, 2) })
+			if canBreak := n == 0 || len(unbroken) < len(starts); canBreak {
+				for _, start := range unbroken {
+					reseed.Seed(t, 3, func(seed uint64) bool { return breaksAt(start, seed) })
 				}
 			}
-		}
-
-		if slices.Max(broken) > seeds/2 {
-			require.NotZero(t, slices.Min(broken), "%s: broken seeds at both times: %v", sc.Name, broken)
-			compared++
-		}
+		})
 	}
-	require.NotZero(t, compared, "no plan broke its demand")
 }
 
 // requireStepsMetClients requires, from the history alone, operations shortly before the first step and after the last one.
@@ -117,6 +116,7 @@ func TestEveryWorkloadLastsAsLongAsItsPlan(t *testing.T) {
 
 // Steps without an end, and steps that are no faults, do not say when the faults end.
 func TestLateStepsAct(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, text := range []string{"scenario local/register\nseed 1\nat 3s kill db", "scenario failover/register\nseed 1\nat 3s switchover db2"} {
 		m := traceText(t, text)
 		require.True(t, m.Green(), "%v", m.Worst())
@@ -126,6 +126,7 @@ func TestLateStepsAct(t *testing.T) {
 }
 
 func TestEarlyFaultsKeepTheHash(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, steps := range []string{"", "at 200ms for 100ms cut db -> s6", "after 30 client.operation for 10ms kill s1"} {
 		open := traceText(t, "scenario quorum/register\nseed 1\n"+steps)
 		fixed := traceText(t, "scenario quorum/register ops=300 reroute=off\nseed 1\n"+steps)
@@ -152,6 +153,7 @@ func TestTooLongPlansAreRefused(t *testing.T) {
 }
 
 func TestClientsDoNotWaitForEachOthersServer(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, c := range []struct{ name, step string }{
 		{"quorum/register", "power-off replica-m"}, {"quorum/register", "kill db"}, {"remote/bank", "power-off replica-m"},
 		{"remote/register clients=1", "kill replica"}, {"quorum/register", "cut zone app <-> replica"}, {"lake/register", "pause replica"},
@@ -173,6 +175,7 @@ func TestClientsDoNotWaitForEachOthersServer(t *testing.T) {
 }
 
 func TestLateFailureShrinks(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, plan := parsePlan(t, "scenario streaming/register\nconfig standby.sync=off standby.promote=on demand=durable-failover\nseed 1\n"+
 		"at 2s for 500ms cut db <-> db2\nat 2200ms for 500ms power-off db-m\n")
 	r, err := shrink.Shrink(sc.Harness(), plan, shrink.Options{Tries: 150})

@@ -127,6 +127,7 @@ func BenchmarkMeasuredTPCB(b *testing.B) {
 
 // Without the vacuum and the statistics of the bulk load, the first autovacuum logged an image of every page.
 func TestAutovacuumLeavesLoadedTablesAlone(t *testing.T) {
+	testtier.FullOnly(t)
 	images := func(nap string) uint64 {
 		p := measuredPlan(t, "local/tpcb", "keys=20000 clients=1 rate=20 warmup=0s duration=1s", smallBuffers+" vacuum.nap="+nap)
 		return bench.StatsOf(runMeasured(t, p, nil).Stats).Measurement.Images
@@ -153,6 +154,7 @@ func TestNoNapMeansNoAutovacuum(t *testing.T) {
 
 // ANALYZE logs an image of each sampled page that was changed before the last checkpoint, and not since.
 func TestAutomaticAnalyzeLogsHintBits(t *testing.T) {
+	testtier.FullOnly(t)
 	cache := new(bench.DatasetCache)
 	images := func(duration, config string) float64 {
 		p := measuredPlan(t, "local/tpcb", "keys=20000 clients=1 rate=1000 warmup=0s verify=on duration="+duration,
@@ -170,6 +172,7 @@ func TestAutomaticAnalyzeLogsHintBits(t *testing.T) {
 
 // The first read of a page that was not vacuumed after its load sets hint bits.
 func TestReadsAfterALoadWithoutVacuumLogImages(t *testing.T) {
+	testtier.FullOnly(t)
 	cache := new(bench.DatasetCache)
 	images := func(vacuum string) uint64 {
 		p := measuredPlan(t, "local/sysbench", "keys=3700 clients=1 sysbench.mode=point-select sysbench.dist=uniform "+

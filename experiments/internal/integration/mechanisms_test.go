@@ -29,6 +29,7 @@ func TestCommitsArePipelined(t *testing.T) {
 }
 
 func TestSharedDeviceDelaysCommits(t *testing.T) {
+	testtier.FullOnly(t)
 	const slow = "fpw=off disk.sector=8192 disk.profile=fast disk.sync=2ms disk.iops=500 checkpoint.time=300ms disk.layout="
 	separate := measureTPCB(t, "local", "clients=4 duration=1s", slow+"separate")
 	shared := measureTPCB(t, "local", "clients=4 duration=1s", slow+"shared")
@@ -37,6 +38,7 @@ func TestSharedDeviceDelaysCommits(t *testing.T) {
 
 // A write frees WAL buffers, so a small buffer costs little while it holds a group of commits.
 func TestSmallWALBufferCostsLittle(t *testing.T) {
+	testtier.FullOnly(t)
 	const slow = "fpw=off disk.sector=8192 disk.sync=5ms wal.buffer="
 	large := measureTPCB(t, "local", "clients=16 duration=300ms", slow+"4MiB")
 	small := measureTPCB(t, "local", "clients=16 duration=300ms", slow+"64KiB")
@@ -45,6 +47,7 @@ func TestSmallWALBufferCostsLittle(t *testing.T) {
 
 // The first checkpoint is the boot's, and the second one that the workload causes, with or without a prewarm.
 func TestTriggersSkipThePrewarmCheckpoint(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, prewarm := range []string{"on", "off"} {
 		p := measuredPlan(t, "local/tpcb", "keys=2000 clients=2 warmup=0s duration=150ms prewarm="+prewarm,
 			smallBuffers+" checkpoint.time=100ms\nafter 2 checkpoint.begun for 1ms kill db")

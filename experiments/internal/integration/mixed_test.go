@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 const mixedCalm = `tornpage plan 1
@@ -22,6 +23,7 @@ at 900ms quiet
 // TestMixedDoesEverything: even with no fault but a pause, a run has operations of every kind,
 // some of them without effect, and reaches what the load is made for.
 func TestMixedDoesEverything(t *testing.T) {
+	testtier.FullOnly(t)
 	p, err := faults.Parse("plan", mixedCalm)
 	require.NoError(t, err)
 	r, err := experiments.Run(p, run.Options{})

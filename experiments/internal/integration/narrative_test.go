@@ -18,8 +18,8 @@ import (
 
 // TestStatements prints the statements of plans. They must survive in a bundle, and watching must not change the run.
 func TestStatements(t *testing.T) {
-	datadriven.RunTest(t, "testdata/statements", func(t *testing.T, d *datadriven.TestData) string {
-		plan, err := faults.Parse(d.Pos, "tornpage plan 1\n"+d.Input+"\n")
+	runPlanCases(t, "testdata/statements", func(t *testing.T, d *datadriven.TestData, text string) (string, bool) {
+		plan, err := faults.Parse(d.Pos, "tornpage plan 1\n"+text+"\n")
 		require.NoError(t, err)
 		recorder, opt := bundle.NewRecorder(run.Options{})
 		m, err := experiments.Trace(plan, opt)
@@ -33,7 +33,8 @@ func TestStatements(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, m.Statements(), saved.Narrative)
 
-		return strings.Join(m.Statements().Lines(), "\n")
+		output := strings.Join(m.Statements().Lines(), "\n")
+		return output, hasDeclaredEffect(t, d, m, output)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/experiments/study"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // walBytes returns the WAL per transaction of a small server with one-second checkpoint cycles.
@@ -22,10 +23,12 @@ func walBytes(t *testing.T, settings string) float64 {
 
 // The observed figures include the server's vacuums, so the simulation must not add its own.
 func TestAddedRowsNeedNoImages(t *testing.T) {
+	testtier.FullOnly(t)
 	require.InEpsilon(t, 8000, walBytes(t, "observed.added-bytes=8000 rate=300 duration=6s vacuum.nap=2s"), 0.05)
 }
 
 func TestForcedImagesAreCompressedButNotRemoved(t *testing.T) {
+	testtier.FullOnly(t)
 	const forced = "observed.forced-bytes=4000 observed.compressed=0.25 fpw=off "
 	require.InEpsilon(t, 8000, walBytes(t, forced), 0.05)
 	require.InEpsilon(t, 5000, walBytes(t, forced+"wal.compression=lz4"), 0.05)

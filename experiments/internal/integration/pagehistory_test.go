@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // These read each data page in two calls.
@@ -59,6 +60,7 @@ func TestTornPageThatIsReadInParts(t *testing.T) {
 }
 
 func TestVolumeFilesHoldPages(t *testing.T) {
+	testtier.FullOnly(t)
 	var pages uint64
 	for seed := range uint64(4) {
 		m, err := experiments.Trace(faults.Plan{Scenario: "mirrored/register", Seed: seed}, run.Options{})

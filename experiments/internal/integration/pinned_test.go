@@ -47,13 +47,12 @@ func TestPinned(t *testing.T) {
 func pinnedRun(t *testing.T, p faults.Plan) string {
 	r, err := experiments.Run(p, run.Options{Context: t.Context()})
 	require.NoError(t, err)
+	require.True(t, r.Green(), "%v %v\n%s", r.Failure, r.Verdicts, faults.Print(p)) // -rewrite must not pin a failure
+
 	var verdicts []string
 	for _, v := range r.Verdicts {
 		require.NotEmpty(t, story.Rule(experiments.Catalog().Empty().Harness(), v.Check), "check %s needs a description, in its design's Checks", v.Check)
 		require.NotZero(t, run.LookUpCheck(v.Check).Class, "check %s needs a row in the table of checks", v.Check)
-		if !v.Green() {
-			v.Check += "=" + v.Result.String()
-		}
 		verdicts = append(verdicts, v.Check)
 	}
 	slices.Sort(verdicts)

@@ -104,6 +104,7 @@ func TestImpossibleProtectionsAreRefused(t *testing.T) {
 
 // Without images, a standby with a small cache reads most pages that it changes.
 func TestStandbyLagsWithoutImagesOrPrefetch(t *testing.T) {
+	testtier.FullOnly(t)
 	var datasets bench.DatasetCache
 	const standby = "config standby.sync=off disk.profile=nvme disk.standby.read=5ms disk.standby.cache=32 standby.pool.pages=32 "
 	replayed := func(config string) float64 {

@@ -12,13 +12,14 @@ import (
 // A node that missed WAL copies each of its two segments once, although only the
 // lender keeps the WAL that follows its pages.
 func TestRestartedNodeCopiesPagesOnce(t *testing.T) {
+	testtier.FullOnly(t)
 	_, plan := parsePlan(t, `
 scenario quorum/register clients=8 keys=200 ops=1500 think=1ms writes=100
 config quorum.groups=1 quorum.past=1 quorum.dirty=2 quorum.spares=0 value.bytes=900
 seed 1
 at 50ms for 100ms power-off s1-m
 `)
-	for ; plan.Seed <= testtier.Pick[uint64](1, 3); plan.Seed++ {
+	for ; plan.Seed <= 3; plan.Seed++ {
 		result := runGreen(t, plan, run.Options{})
 		require.EqualValues(t, 2, result.Marks["quorum.filling"], "seed %d", plan.Seed)
 	}

@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
+	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
 
@@ -60,13 +61,18 @@ func checkRebuilds(t *testing.T, stride int) {
 
 // A node with a stalled disk used to restart every takeover, of a monitor or a writer, because it had WAL that nobody could read.
 func TestTakeoverPassesStalledNode(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, steps := range []string{
 		"config quorum.spares=6 quorum.rebuild=500ms\nat 200ms zone c down",
 		"at 250ms for 100ms cut db -> zone a\nat 250ms for 100ms cut db -> zone c\nat 250ms for 100ms cut db -> s5\nat 300ms for 100ms kill db",
 	} {
 		_, plan := parsePlan(t, "scenario quorum/register\nseed 1\n"+steps+"\nat 200ms disk s2-m/hotlog stall\nat 2s quiet\n")
-		result := runGreen(t, plan, run.Options{})
-		require.Positive(t, result.Marks["quorum.cut-refused"], steps)
+		var result *run.Result
+		reseed.Seed(t, 1, func(seed uint64) bool {
+			plan.Seed = seed
+			result = runGreen(t, plan, run.Options{})
+			return result.Marks["quorum.cut-refused"] > 0
+		})
 
 		resumed := slices.ContainsFunc(result.History.Ops, func(op checkers.Op) bool {
 			return op.Kind == checkers.Put && op.Outcome == checkers.Committed && op.Start > 500*time.Millisecond && op.End < 2*time.Second

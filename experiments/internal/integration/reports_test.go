@@ -31,6 +31,7 @@ var (
 
 // TestReportsAgreeWithReruns compares the statements about overlapping faults with what further runs of the plan show.
 func TestReportsAgreeWithReruns(t *testing.T) {
+	testtier.FullOnly(t)
 	r, designs := rand.New(rand.NewPCG(*reportSeed, 0)), slices.Sorted(maps.Keys(outages))
 	stalls, waits, causes := 0, 0, 0
 	for n := range max(*reportPlans, testtier.Pick(2, len(designs))) {
@@ -179,6 +180,7 @@ func requireCauses(t *testing.T, sc experiments.Scenario, m *run.Traced) (count 
 
 // Each of these plans once had a wrong statement, or lacked a true one.
 func TestStatementsThatWereWrong(t *testing.T) {
+	testtier.FullOnly(t)
 	const zoneAndNode = "\nat 300ms zone c down\nat 300ms power-off s2-m\nat 2s quiet"
 	for _, c := range []struct{ plan, has, lacks string }{
 		{"streaming/register\nconfig standby.sync=off\nseed 1\nat 200ms for 600ms disk db-m/wal misdirect-read", "db2 exited", "diverged|promote it"},

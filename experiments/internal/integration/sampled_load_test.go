@@ -12,11 +12,13 @@ import (
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
+	"tornpage/internal/testtier"
 )
 
 // TestLoadIsInvisible: a run that is sampled has the same hash, and its samples
 // cover it without a gap. No boot waits longer than its tasks have lived.
 func TestLoadIsInvisible(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	for seed := uint64(1); seed <= 10; seed++ {

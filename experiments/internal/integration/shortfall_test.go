@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func withSettings(t *testing.T, p faults.Plan, settings string) faults.Plan {
@@ -42,6 +43,7 @@ func TestShortLongRunSaysWhatItSkips(t *testing.T) {
 }
 
 func TestCrashLoopStopsEarly(t *testing.T) {
+	testtier.FullOnly(t)
 	r, err := experiments.Run(withSettings(t, smallServer(t, "local/tpcb", 12*time.Second, "20"), "fpw=off pool.pages=8 keys=4000 checkpoint.time=5s checkpoint.target=0"), run.Options{})
 	require.NoError(t, err)
 	require.Len(t, r.Refusals, run.CrashLoopExits)

@@ -54,6 +54,7 @@ func TestScriptsThatSleep(t *testing.T) {
 
 // Chains of lock waits and deadlocks leave long gaps between commits, although the server is healthy.
 func TestSleepingUnderLocksIsNoStall(t *testing.T) {
+	testtier.FullOnly(t)
 	const table = "CREATE TABLE s (id int PRIMARY KEY, n int); INSERT INTO s SELECT id, 0 FROM generate_series(1, 10) AS id;"
 	const transfer = `\set a random(1, 10)
 \set b random(1, 10)

@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
+	"tornpage/internal/testtier"
 )
 
 // refusal returns the blockers for which a run is refused, without the folder and the SQLSTATEs.
@@ -59,6 +60,7 @@ COMMIT;`
 }
 
 func TestMistakesAreRefusedOnce(t *testing.T) {
+	testtier.FullOnly(t)
 	const lateTrigger = `;CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN IF NEW.n > 3 THEN PERFORM sqrt(2); END IF; RETURN NEW; END';
 		CREATE TRIGGER f AFTER UPDATE ON counters FOR EACH ROW EXECUTE FUNCTION f()`
 	const large = "CREATE TABLE counters (id int PRIMARY KEY, n int);\nINSERT INTO counters SELECT g, 0 FROM generate_series(1, 7000) g;\n"

@@ -85,6 +85,7 @@ func TestPlansPinTheirFiles(t *testing.T) {
 }
 
 func TestScriptOnPgbenchTables(t *testing.T) {
+	testtier.FullOnly(t)
 	const script = "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = 100000 * :scale;"
 	const check = `SELECT count(*) = 100000 * :scale, max(bid) = :scale, sum(abalance) > 0 FROM pgbench_accounts;
 		SELECT count(*) = 10 * :scale, max(bid) = :scale FROM pgbench_tellers;
@@ -94,7 +95,7 @@ func TestScriptOnPgbenchTables(t *testing.T) {
 	checkFile := filepath.Join(dir, "check.sql")
 	require.NoError(t, os.WriteFile(checkFile, []byte(check), 0o600))
 
-	settings := fmt.Sprintf("%s sql.init=%s sql.scale=%d", measured, scenario.BuiltinFile, testtier.Pick(1, 2))
+	settings := fmt.Sprintf("%s sql.init=%s sql.scale=2", measured, scenario.BuiltinFile)
 	p, err := experiments.Set(newPlan(t, dir, settings, "", script), "sql.check", checkFile)
 	require.NoError(t, err)
 	require.Equal(t, "all checks passed", outcome(p))

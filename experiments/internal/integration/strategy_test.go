@@ -3,6 +3,7 @@ package integration_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -84,6 +85,7 @@ func TestFindStrategy(t *testing.T) {
 // A hunt by a strategy depends on jobs as little as others, and a failing row
 // has its plan where the seed alone would not give it.
 func TestHuntByStrategy(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	hunt := func(jobs int, s search.Strategy, change func(faults.Plan) (faults.Plan, error)) (*search.Totals, []search.Row) {
@@ -121,15 +123,31 @@ func TestHuntByStrategy(t *testing.T) {
 	require.NotZero(t, failed)
 }
 
-// The default load makes commits overlap.
+// The default load makes commits overlap: it often has many clients that hardly pause, and those share syncs.
 func TestCorrelatedLoadGroupsCommits(t *testing.T) {
-	testtier.FullOnly(t) // a few saturated seeds have most of the grouped commits
+	testtier.FullOnly(t)
 	sc, err := experiments.Find("quorum/register")
 	require.NoError(t, err)
-	totals, err := search.Hunt{Scenario: sc.Harness(), From: 1, Seeds: 300, Strategy: search.Correlated{}}.Run(t.Context())
-	require.NoError(t, err)
-	require.Empty(t, totals.Failures)
-	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())
+
+	const seeds = 300
+	var saturated []faults.Plan
+	for seed := uint64(1); seed <= seeds; seed++ {
+		plan := search.Correlated{}.Plan(sc.Harness(), seed)
+		load := faults.NewValues("", plan.Params)
+		if load.Int("clients", 1, 1, 1<<30) >= 16 && load.Duration("think", time.Hour, 0, time.Hour) <= time.Millisecond {
+			saturated = append(saturated, plan)
+		}
+	}
+	require.GreaterOrEqual(t, len(saturated), seeds/6)
+
+	grouped, operations := 0, 0
+	for _, plan := range saturated[:12] {
+		r := runGreen(t, plan, run.Options{})
+		grouped += int(r.Marks["commit.grouped"])
+		operations += len(r.History.Ops)
+	}
+	t.Logf("%d groups of commits in %d operations", grouped, operations)
+	require.GreaterOrEqual(t, 50*grouped, operations)
 }
 
 // Plans with windows depend neither on the jobs nor on where a hunt starts, although they

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // runCleanPlan runs a plan given by its scenario line and its remaining lines.
@@ -35,6 +36,7 @@ func writersOf(r *run.Result, before time.Duration) (writers []string) {
 }
 
 func TestSwitchoverLeavesNoCommitInDoubt(t *testing.T) {
+	testtier.FullOnly(t)
 	for name, target := range map[string]string{"failover/register": "db3", "failover/bank": "db2", "mirrored/register": "standby"} {
 		r := runCleanPlan(t, name+" ops=500 think=10ms", "config cluster.monitors=3 pool.pages=64\n"+
 			"after 100 client.operation switchover "+target+"\nafter 300 client.operation switchover db\nat 3s quiet", run.Options{})
