@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/study"
+	"tornpage/internal/testtier"
 )
 
 // runOnce runs a study of one small arm with one seed.
@@ -38,6 +39,7 @@ func TestBottleneckIsWhatLockHoldersWaitFor(t *testing.T) {
 
 // All clients of ingest append to the same page, so many of them queue for its latch while cores are idle.
 func TestBottleneckNamesAContendedLatch(t *testing.T) {
+	testtier.FullOnly(t)
 	const ingest = "design=local workload=ingest cores=16 disk.profile=fast warmup=20ms duration=50ms "
 	s := study.Study{Settings: study.Settings(ingest), Factors: []study.Factor{study.Vary("clients", "1", "64")},
 		Seeds: 1, FirstSeed: 1, Crashes: study.NoCrashes}
@@ -48,6 +50,7 @@ func TestBottleneckNamesAContendedLatch(t *testing.T) {
 }
 
 func TestWindowFollowsCheckpoints(t *testing.T) {
+	testtier.FullOnly(t)
 	const paced = "design=local wal.segment=1MiB rate=200 clients=2 "
 	timed := runOnce(t, paced+"checkpoint.time=700ms", study.NoCrashes)
 	require.True(t, timed.Arms[0].WholeCycles)
@@ -65,6 +68,7 @@ func TestWindowFollowsCheckpoints(t *testing.T) {
 }
 
 func TestCrashTrialsAimAtPageWrites(t *testing.T) {
+	testtier.FullOnly(t)
 	// With one batch, data files are synced after every batch, so they are rarely in flight.
 	const brief = "wal.segment=1MiB warmup=0s duration=5ms "
 	aimed := runOnce(t, brief+"design=doublewrite doublewrite.batches=1", 6)
@@ -95,6 +99,7 @@ func TestBottleneckNamesTheIngestLimit(t *testing.T) {
 }
 
 func TestUnprotectedStandbyIsUnsafe(t *testing.T) {
+	testtier.FullOnly(t)
 	const pair = "design=streaming warmup=20ms duration=50ms protection=double-write disk.standby.sector=8KiB "
 	require.Equal(t, study.RefusesToStart, runOnce(t, pair+"standby.protection=none", study.NoCrashes).Arms[0].Verdict.Result)
 	require.NotContains(t, strings.Join(runOnce(t, pair, study.NoCrashes).Summary, "\n"), "unsafe")

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/study"
+	"tornpage/internal/testtier"
 )
 
 func studyFailover(t *testing.T, settings string, faults ...string) (*study.Arm, string) {
@@ -30,6 +31,7 @@ func TestSynchronousStandbyTakesOver(t *testing.T) {
 
 // The workloads' own checks pass only if exactly the counted commits are missing.
 func TestAsynchronousStandbyLosesCommits(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, workload := range []string{"workload=tpcb", "workload=sysbench sysbench.mode=update-non-index"} {
 		arm, summary := studyFailover(t, workload+" standby.sync=off", "at 200ms for 200ms cut db -> db2", "at 300ms power-off db-m")
 		require.InDelta(t, 55, arm.Metrics[study.LostCommits].Median, 25, "the commits of 110 ms")
@@ -58,6 +60,7 @@ func TestStallIsNotAveragedAway(t *testing.T) {
 }
 
 func TestOutageOfAScaledDownServerIsWithheld(t *testing.T) {
+	testtier.FullOnly(t)
 	steps, err := study.ParseFaults("at 100ms for 10ms power-off db-m")
 	require.NoError(t, err)
 

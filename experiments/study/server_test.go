@@ -52,6 +52,7 @@ func TestBriefNamesAMissingCheckOfTheFit(t *testing.T) {
 }
 
 func TestServerAdviceKeepsPageImages(t *testing.T) {
+	testtier.FullOnly(t)
 	protections := study.Vary("protection", "none", "compressed-fpw")
 	r, summary := studyServer(t, "", "", "", protections)
 	require.True(t, r.Baseline.Matches, r.Baseline)

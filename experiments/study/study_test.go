@@ -208,6 +208,7 @@ func TestQuorumOpensOnASlowLink(t *testing.T) {
 
 // The window holds about ten commits, so one more in every seed is no effect of the cores.
 func TestAFewCommitsShowNoDifference(t *testing.T) {
+	testtier.FullOnly(t)
 	s := study.Study{Seeds: 2, Crashes: study.NoCrashes, Factors: []study.Factor{study.Vary("cores", "0.5", "4")},
 		Settings: study.Settings("design=mirrored workload=tpcb keys=20000 clients=4 warmup=100ms duration=400ms pool.pages=1024 " +
 			"wal.segment=1MiB checkpoint.time=250ms disk.sync=8ms disk.mbps=20 disk.iops=3000 net.cross=4ms net.mbit=200")}

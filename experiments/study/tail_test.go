@@ -29,6 +29,7 @@ func TestCheckpointBeginsWithABurst(t *testing.T) {
 }
 
 func TestOnlyTheNewStandbyZeroesSegments(t *testing.T) {
+	testtier.FullOnly(t)
 	written := func(setting string) float64 {
 		r, _ := runSmall(t, Study{Crashes: NoCrashes}, "streaming/tpcb", "wal.segment=16KiB wal.kept=0 "+setting)
 		return r.Arms[0].Metrics[DiskBytes].Median

@@ -128,6 +128,7 @@ const wholeCycles = "window=cycles duration=300ms "
 func imagesOf(a *Arm) float64 { return a.Metrics[ImageBytes].Median }
 
 func TestCycleEndsWhenRedoMoves(t *testing.T) {
+	testtier.FullOnly(t)
 	r := studyRareImages(t, "local", wholeCycles+"disk.sector=8KiB",
 		rareImages{n: 1, holdsRedo: true}, rareImages{n: 3, holdsRedo: true}, rareImages{n: 1000, holdsRedo: true})
 	every, third, never := r.Arms[0], r.Arms[1], r.Arms[2]
