@@ -9,7 +9,7 @@ import (
 type Cancel struct{ Host string }
 
 // ErrNoCancel refuses a Cancel step in a scenario whose commits cannot be cancelled.
-var ErrNoCancel = errors.New("no wait for a standby can be cancelled here; use the design streaming without streaming.like=strict")
+var ErrNoCancel = errors.New("no wait for a standby can be cancelled here; that needs a test run of the design streaming, without streaming.like=strict")
 
 var cancelDescriptor = &descriptor[Cancel]{
 	verb:     "cancel",

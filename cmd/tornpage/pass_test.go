@@ -16,6 +16,7 @@ func TestPassNeedsEvidence(t *testing.T) {
 		local    = "tornpage plan 1\nscenario local/register ops=40\nseed 1\n"
 		never    = local + "after 100000 wal.flushed on db kill db\n"
 		inVain   = "tornpage plan 1\nscenario failover/register ops=40\nseed 1\nat 50ms switchover db\n"
+		outage   = local + "at 10ms for 20ms power-off db-m\n"
 		demand   = local + "config demand=durable-disk-loss\n"
 		write    = "0 :invoke :write 1\n0 :ok :write 1\n"
 		noWrite  = "0 :invoke :write 1\n0 :info :write 1\n"
@@ -35,6 +36,10 @@ func TestPassNeedsEvidence(t *testing.T) {
 		{"hunt --seeds 2 --json", never, app.ExitUnknown, `"result": "undecided"`},
 		{"hunt --seeds 2", inVain, app.ExitUnknown, "switchover db) took no effect"},
 		{"hunt --seeds 2", local + "at 20ms for 5ms kill db\n", app.ExitClean, "clean"},
+		{"hunt --seeds 2", local + "at 20ms boot db\n", app.ExitUnknown, "boot db) took no effect"},
+		{"hunt --seeds 2", outage + "at 15ms kill db\n", app.ExitUnknown, "kill db) took no effect"},
+		{"hunt --seeds 2", outage + "at 15ms for 2ms nic db-m slow=10x\n", app.ExitUnknown, "slow=10x) took no effect"},
+		{"hunt --seeds 2", outage + "at 15ms for 50ms nic db-m slow=10x\n", app.ExitClean, "clean"},
 		{"hunt --for 1ns", local, app.ExitClean, "1 seed from 1, clean"},
 		{"run", never, app.ExitClean, "hold, but step 1 "},
 
@@ -46,6 +51,7 @@ func TestPassNeedsEvidence(t *testing.T) {
 		{"check", write + noRead, app.ExitUnknown, "no read succeeded"},
 		{"check", noWrite + readNil, app.ExitUnknown, "no write took effect"},
 		{"check", appended, app.ExitUnknown, "no read succeeded"},
+		{"check", "0 :invoke :txn [[:w :x 1] [:r :x nil]]\n0 :ok :txn [[:w :x 1] [:r :x 1]]\n", app.ExitUnknown, "no key that was written"},
 		{"check", noWrite + readOne, app.ExitClean, "holds"},
 	} {
 		require.NoError(t, os.WriteFile("input", []byte(c.input), 0o600))

@@ -220,6 +220,7 @@ func TestSectorSize(t *testing.T) {
 			return nil
 		},
 		SectorSize: 4096,
+		AtomicOnly: true,
 	}
 	crashtest.ExpectFailure(t, test, "torn page")
 
@@ -242,6 +243,7 @@ func TestSectorSize(t *testing.T) {
 // A second fsync succeeds without writing what the failed one dropped.
 func TestRetriedSync(t *testing.T) {
 	test := saveConfig("")
+	test.AtomicOnly = true
 	test.Workload = func(fsys *crashtest.FS) error {
 		if runScript(fsys, "write tmp 0 1 n; sync tmp") != nil && runScript(fsys, "sync tmp") != nil {
 			return errors.New("cannot sync")

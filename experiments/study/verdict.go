@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
 	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/faults"
 	"tornpage/internal/format"
 )
 
@@ -195,6 +196,10 @@ func (a *Arm) judgeUnharmed() (result Safety, evidence string) {
 	switch {
 	case slices.ContainsFunc(crashes, Trial.isUnfinished):
 		return NotTested, "a run did not finish its checks"
+	case len(a.Points) > 0 && a.Metrics[Throughput].Median == 0:
+		return NotTested, "no transaction committed"
+	case slices.ContainsFunc(a.run.Plan.Steps, func(s faults.Step) bool { return faults.Damages(s.Action) }):
+		return NotTested, correct + ", but crash trials run without the faults that damage a disk; hunt a plan with them"
 	case a.canTearPages() && a.untornWrites() > 0:
 		return NotTested, format.Plural(a.untornWrites(), "page write") + " had no image, and too few of them could be torn to test that"
 	case a.noTrials != "":

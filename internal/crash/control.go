@@ -18,6 +18,8 @@ type Control struct {
 	IsGap  bool   `json:"gap"`             // the test cannot see this kind of damage
 	Text   string `json:"message"`         // a clause that says what happened
 	Files  []Name `json:"files,omitempty"` // of damaged_files: those whose damage the check accepts
+
+	seesNoDamage bool // of damaged_files: the check rejects that of no file, and the test has no other control
 }
 
 // The names of the controls that a check must not accept, because its pass would prove nothing.
@@ -37,6 +39,8 @@ func Gaps(controls []Control, atomicOnly string) (gaps pass.Gaps) {
 				Reason: "the check accepts an empty directory",
 				Next:   "let it fail if a file or acknowledged work is missing",
 			})
+		case c.IsGap && c.seesNoDamage:
+			gaps = append(gaps, pass.Gap{Reason: c.Text, Next: "let it read the files, and fail unless they have their old or their new contents"})
 		case c.IsGap && c.Name == LostWork:
 			gaps = append(gaps, pass.Gap{
 				Reason: c.Text,

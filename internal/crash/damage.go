@@ -494,7 +494,8 @@ func (d *damageControl) reportFiles(chosen int, needed, unneeded []*changedFile)
 	default:
 		return
 	}
-	d.results[len(d.results)-1].Files = pathsOf(append(needed, unneeded...))
+	result := &d.results[len(d.results)-1]
+	result.Files, result.seesNoDamage = pathsOf(append(needed, unneeded...)), d.AtomicOnly && rejected == 0
 }
 
 // pathsOf lists each path once, although a file can be both changed and removed.

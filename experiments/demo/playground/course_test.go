@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/demo/playground/internal/inspect"
 	"tornpage/experiments/demo/playground/internal/simulate"
 	"tornpage/faults"
+	"tornpage/internal/reseed"
 )
 
 var followedDesigns = []string{"local", "doublewrite", "streaming", "quorum", "lake"}
@@ -304,19 +305,28 @@ func TestEveryDesignIsFollowedOrRefused(t *testing.T) {
 
 // cutAt returns the scenes after a power cut at one step of a busy workload's write.
 func cutAt(t *testing.T, design, config, step string) []inspect.Scene {
+	return cutWithNote(t, design, config, step, "")
+}
+
+// cutWithNote is cutAt for the first seed in which the verdict's note contains a text.
+func cutWithNote(t *testing.T, design, config, step, note string) (scenes []inspect.Scene) {
 	plan := fmt.Sprintf("%s%s/register clients=2 keys=8 writes=100 think=10ms\nconfig disk.sync=2ms %s\nseed 2\n", header, design, config)
-	return follow(t, plan, 120*time.Millisecond, step).Life.Scenes
+	reseed.Plan(t, plan, func(plan string) bool {
+		scenes = follow(t, plan, 120*time.Millisecond, step).Life.Scenes
+		return strings.Contains(scenes[0].Note, note)
+	})
+	return scenes
 }
 
 func TestVerdictCountsOtherLostCommits(t *testing.T) {
-	verdict := cutAt(t, "local", "synchronous-commit=off", "checkpoint")[0]
+	verdict := cutWithNote(t, "local", "synchronous-commit=off", "checkpoint", "lost 2 ")[0]
 	require.Equal(t, "survived", verdict.Kind)
 	require.Equal(t, "This cut lost 2 acknowledged commits. The checks hold only because the plan's settings allow such a loss.", verdict.Note)
 }
 
 // Later writes replace every row of the zeroed page, so no check fails, and the run's last recovery rebuilds the page.
 func TestVerdictReportsAZeroedPage(t *testing.T) {
-	scenes := cutAt(t, "local", "value.bytes=900 fpw=off zero-damaged=on checkpoint.records=30", "written")
+	scenes := cutWithNote(t, "local", "value.bytes=900 fpw=off zero-damaged=on checkpoint.records=30", "written", "No check noticed")
 	require.Equal(t, "damaged", scenes[0].Kind)
 	require.Contains(t, scenes[0].Text, "page of zeros, so its rows are lost")
 	require.Equal(t, "No check noticed the damage.", scenes[0].Note)

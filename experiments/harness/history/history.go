@@ -197,23 +197,29 @@ func (f *file) checkRegisters() {
 }
 
 // requireUse makes a verdict that holds undecided, if any database could have produced the history.
-func (f *file) requireUse(u run.Use) {
-	f.Gaps = u.Gaps("record a test in which both reads and writes succeed")
+func (f *file) requireUse(u *run.Use) {
+	f.Gaps = u.Gaps("record a test in which writes, and reads of the same keys, succeed")
 	if len(f.Gaps) > 0 {
 		f.Verdict.Result, f.Verdict.What = checkers.Undecided, f.Gaps.Summary()
 	}
 }
 
 // transactionUse returns what the committed transactions have read and written.
-func transactionUse(h *isolation.History) (u run.Use) {
+func transactionUse(h *isolation.History) *run.Use {
+	u := &run.Use{}
 	for _, t := range h.Txns {
 		if t.Outcome != checkers.Committed {
 			continue
 		}
+
+		written := map[int64]bool{} // a transaction that reads its own write shows nothing about the others
 		for _, o := range t.Ops {
-			isRead := o.Kind == isolation.Read || o.Kind == isolation.ReadList
-			u.Read = u.Read || isRead
-			u.Written = u.Written || !isRead || o.Value != 0 || len(o.List) > 0
+			if o.Kind == isolation.Write || o.Kind == isolation.Append {
+				u.Write(o.Key, t.ID)
+				written[o.Key] = true
+			} else {
+				u.Read(o.Key, t.ID, (o.Value != 0 || len(o.List) > 0) && !written[o.Key])
+			}
 		}
 	}
 	return u

@@ -65,10 +65,10 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay:
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot:
 		e.Hits = 1
 	}
-	if c.isTargetDown(action) {
+	if c.changesNothing(action) {
 		e.Hits = 0
 	}
 
@@ -90,6 +90,10 @@ func (c *effectCounter) end(step int) {
 	c.effects[step].EndEvent, c.effects[step].EndAt = c.world.Event()+1, c.world.Now()
 	c.stopCounting(step)
 
+	if nic, isNIC := c.steps[step].Action.(faults.NIC); isNIC && !c.changesNothing(nic) { // its machine may have returned
+		c.effects[step].Hits = 1
+	}
+
 	// A second crash of the same target takes effect by outlasting the first.
 	for other := range c.open {
 		if action := c.steps[step].Action; faults.Describe(action).Crashes && c.steps[other].Action == action {
@@ -98,8 +102,8 @@ func (c *effectCounter) end(step int) {
 	}
 }
 
-// isTargetDown reports whether a pause, a kill or a power-off finds nothing to stop.
-func (c *effectCounter) isTargetDown(action faults.Action) bool {
+// changesNothing reports whether an action finds its target down or, if it is a boot, running.
+func (c *effectCounter) changesNothing(action faults.Action) bool {
 	switch a := action.(type) {
 	case faults.Pause:
 		return !c.world.Up(a.Host)
@@ -107,6 +111,13 @@ func (c *effectCounter) isTargetDown(action faults.Action) bool {
 		return !c.world.Up(a.Host) && c.world.LastExit(a.Host) == nil
 	case faults.PowerOff:
 		return !c.world.On(a.Machine)
+	case faults.NIC:
+		return !c.world.On(a.Machine)
+	case faults.Boot:
+		isDown := func(process string) bool {
+			return (process == a.Name || c.world.MachineOf(process) == a.Name) && !c.world.Up(process)
+		}
+		return !slices.ContainsFunc(c.world.Processes(), isDown)
 	}
 	return false
 }

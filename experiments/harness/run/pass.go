@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -58,38 +59,76 @@ func workloadGaps(h *checkers.History) pass.Gaps {
 	return nil
 }
 
-// Use says what a history has shown of its reads and writes. Without both, any database would pass.
+// Use says what a history has shown of its reads and writes. Unless a read could see a write, any database would pass.
+// The zero value is empty.
 type Use struct {
-	Read    bool // a read succeeded
-	Written bool // a write succeeded, or a read returned its value
+	readers, writers map[int64]int64 // by key: the operation or transaction that used it, or several
+}
+
+// several stands for more than one operation or transaction.
+const several = math.MinInt64
+
+// Read records a read that succeeded. sawWrite says that it returned more than the key's initial value.
+func (u *Use) Read(key, by int64, sawWrite bool) {
+	addUser(&u.readers, key, by)
+	if sawWrite { // perhaps one whose outcome is unknown
+		addUser(&u.writers, key, several)
+	}
+}
+
+// Write records a write that succeeded.
+func (u *Use) Write(key, by int64) { addUser(&u.writers, key, by) }
+
+func addUser(users *map[int64]int64, key, by int64) {
+	if *users == nil {
+		*users = map[int64]int64{}
+	}
+	if earlier, found := (*users)[key]; found && earlier != by {
+		by = several
+	}
+	(*users)[key] = by
+}
+
+// Gaps names what is missing, with the given next step.
+func (u *Use) Gaps(next string) pass.Gaps {
+	for key, reader := range u.readers {
+		if writer, found := u.writers[key]; found && (writer != reader || writer == several) {
+			return nil
+		}
+	}
+
+	reason := "no key that was written was also read by another operation"
+	if len(u.readers) == 0 {
+		reason = "no read succeeded"
+	} else if len(u.writers) == 0 {
+		reason = "no write took effect"
+	}
+	return pass.Gaps{{Reason: reason, Next: next}}
 }
 
 // RegisterUse returns the use of a history's keys.
-func RegisterUse(h *checkers.History) (u Use) {
+func RegisterUse(h *checkers.History) *Use {
+	initial := map[uint64]bool{0: true}
+	for _, kv := range h.Initial {
+		initial[kv.Value] = true
+	}
+
+	u := &Use{}
 	for i := range h.Ops {
 		o := &h.Ops[i]
 		if o.Outcome != checkers.Committed {
 			continue
 		}
-
-		isWritten := func(value uint64) bool {
-			return value != 0 && !slices.ContainsFunc(h.Initial, func(kv checkers.KeyValue) bool { return kv.Value == value })
+		for n, key := range o.Keys {
+			if o.Reads() || o.Kind == checkers.CAS {
+				u.Read(key, o.ID, n < len(o.Results) && !initial[o.Results[n]])
+			}
+			if o.Writes() && (o.Kind != checkers.CAS || o.OK) {
+				u.Write(key, o.ID)
+			}
 		}
-		u.Read = u.Read || o.Reads() || o.Kind == checkers.CAS
-		u.Written = u.Written || o.Writes() && (o.Kind != checkers.CAS || o.OK) || slices.ContainsFunc(o.Results, isWritten)
 	}
 	return u
-}
-
-// Gaps names what is missing, with the given next step.
-func (u Use) Gaps(next string) (gaps pass.Gaps) {
-	if !u.Read {
-		gaps = append(gaps, pass.Gap{Reason: "no read succeeded", Next: next})
-	}
-	if !u.Written {
-		gaps = append(gaps, pass.Gap{Reason: "no write took effect", Next: next})
-	}
-	return gaps
 }
 
 // IdleSteps returns a gap for each step of the plan that took no effect. Only steps that a user wrote have to.
@@ -115,11 +154,16 @@ func (m *Traced) IdleSteps() (gaps pass.Gaps) {
 	return gaps
 }
 
-// TookEffect reports whether a step has acted and, if it is a fault, has hit something.
+// TookEffect reports whether a step has acted and, if its hits are counted, has hit something.
 func (r *Result) TookEffect(step int) bool {
 	s := r.Plan.Steps[step]
 	if slices.Contains(r.Unfired, step) {
 		return s.Action == faults.Quiet{} && s.Trigger.Kind == faults.AtTime // the clients may finish sooner
+	}
+
+	switch s.Action.(type) {
+	case faults.Boot, faults.Cancel:
+		return r.Effects[step].Hits > 0
 	}
 	return len(s.Action.Kinds()) == 0 || r.Effects[step].Hits > 0
 }

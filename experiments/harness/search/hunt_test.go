@@ -35,19 +35,19 @@ func TestSetsThatTestNothing(t *testing.T) {
 		sum.finish(must)
 		return &sum.Totals
 	}
-	few := set(enoughSeeds-1, "a", "b")
+	few := set(EnoughSeeds-1, "a", "b")
 	require.Equal(t, []string{"b"}, few.Missed)
 	require.Empty(t, few.AllGaps())
 	require.Equal(t, checkers.Holds, few.Worst())
 
-	many := set(enoughSeeds, "a", "b")
+	many := set(EnoughSeeds, "a", "b")
 	require.NotEmpty(t, many.AllGaps())
 	require.Equal(t, checkers.Undecided, many.Worst())
-	require.Equal(t, checkers.Holds, set(enoughSeeds, "a").Worst())
+	require.Equal(t, checkers.Holds, set(EnoughSeeds, "a").Worst())
 
 	row.Verdict.Result = checkers.Broken
 	row.group = run.GroupOf(row.Verdict)
-	require.Equal(t, checkers.Broken, set(enoughSeeds, "b").Worst(), "what is broken counts for more")
+	require.Equal(t, checkers.Broken, set(EnoughSeeds, "b").Worst(), "what is broken counts for more")
 }
 
 func TestCheckpointsAreCounted(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +19,8 @@ import (
 type ConfigFlag struct {
 	// Serves says that the server is real. It has clients' sessions, and keeps the choices of initdb with its data.
 	Serves bool
+	// MaxConnections is set by Apply to that parameter, if it is given.
+	MaxConnections int
 
 	files   []string
 	config  pgconf.Config
@@ -81,6 +84,12 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	}
 	inapplicable, err := add(settings)
 	if err != nil {
+		return err
+	}
+
+	text, _ := faults.Lookup(faults.WithValues(settings, *set...), "clients")
+	clients, _ := strconv.Atoi(text) // 0 if it has its default, or is invalid and refused later
+	if f.MaxConnections, err = f.config.MaxConnections(max(1, clients)); err != nil {
 		return err
 	}
 	f.warnIgnored(a, inapplicable)

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tornpage/engine/sql"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // sessionParameters change the results of clients' statements. A real server gives them to its
@@ -52,11 +54,13 @@ var restrictions = []struct {
 	{"idle_in_transaction_session_timeout", inStudies, longTimeout, "a study ends no sessions"},
 	{"idle_session_timeout", inStudies, longTimeout, "a study ends no sessions"},
 	{"session_replication_role", inStudies, "origin|local", "triggers and foreign keys always apply"},
+	{"restart_after_crash", scope{studied: true, served: true}, "on", "a server that exits is restarted"},
 	{"ignore_checksum_failure", whenServed, "off", "damage that is detected stops the read"},
 	{"ignore_invalid_pages", whenServed, "off", "damage that is detected stops recovery"},
 	{"old_snapshot_threshold", whenServed, "-1", "snapshots never expire"},
 	{"synchronous_standby_names", withStandby, `[^(]*|\s*(any|first)?\s*1\s*\(.*`, "the design has only one standby"},
 	{"wal_level", withStandby, "replica|logical|archive|hot_standby", "the design has a standby"},
+	{"max_wal_senders", withStandby, `[1-9]\d*`, "the design has a standby"},
 	{"wal_keep_segments", withStandby, "0", "wal_keep_size has replaced it"},
 	{"recovery_min_apply_delay", withReplicas, "0", "replicas apply WAL as soon as they can"},
 	{"vacuum_defer_cleanup_age", withReplicas, "0", "only hot_standby_feedback delays cleanup"},
@@ -101,6 +105,21 @@ func (c *Config) Enforce(served bool, applies func(faults.KV) bool) error {
 		c.Ignored = slices.DeleteFunc(c.Ignored, func(ignored string) bool { return ignored == name })
 	}
 	return nil
+}
+
+// MaxConnections returns that parameter, or 0 if it is not given. It refuses one below the number of sessions that are needed.
+func (c *Config) MaxConnections(needed int) (int, error) {
+	p, isGiven := c.last["max_connections"]
+	if !isGiven {
+		return 0, nil
+	}
+
+	limit, err := strconv.Atoi(p.Value)
+	if err != nil || limit < needed {
+		return 0, p.refuse("the clients need " + format.Plural(needed, "connection"))
+	}
+	c.Ignored = slices.DeleteFunc(c.Ignored, func(ignored string) bool { return ignored == p.Name })
+	return limit, nil
 }
 
 func (p Parameter) refuse(reason string) error {

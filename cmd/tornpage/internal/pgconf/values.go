@@ -27,6 +27,7 @@ var valueReaders = map[string]valueReader{
 	"zero_damaged_pages":      readBool,
 
 	"hot_standby":                   readBool,
+	"restart_after_crash":           readBool,
 	"hot_standby_feedback":          readBool,
 	"default_transaction_read_only": readBool,
 	"wal_receiver_create_temp_slot": readBool,

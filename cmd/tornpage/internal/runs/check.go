@@ -55,7 +55,7 @@ PostgreSQL's levels; Elle's are pl-2 and pl-2.99. Those two, snapshot-isolation
 and serializable include session order, unless you add --order none.
 
 Exits with 0 if the history is valid, 1 if it is not, 2 if that could not be
-decided or no read or no write succeeded, and 64 if the file is malformed.`,
+decided or no written key was read, and 64 if the file is malformed.`,
 		Example: "  tornpage check history.edn --level snapshot-isolation --html anomaly.html",
 		Args:    app.Exactly(1, "a history file"),
 		RunE:    func(_ *cobra.Command, args []string) error { return checkHistory(a, args[0], f) },

@@ -48,6 +48,9 @@ account can connect, and only on loopback.`,
 				return app.Usage(err, hint)
 			}
 			f.SessionDefaults = f.config.SessionDefaults()
+			if limit := f.config.MaxConnections; limit > 0 && !c.Flags().Changed("max-connections") {
+				f.MaxConnections = limit
+			}
 			err := f.config.Explain(serve.Run(c.Context(), f.Options), f.Settings)
 			if _, invalid := errors.AsType[serve.OptionError](err); invalid {
 				return app.Usage(err, hint)
