@@ -1,4 +1,4 @@
-# Step runner shared by .ci/run and .ci/soak. A script lists its steps in the
+# Step runner shared by .ci/run, .ci/soak and .ci/refresh. A script lists its steps in the
 # array "steps", defines step_NAME for each, and calls run_steps "$@". Steps that
 # are left out on purpose go in the array "omitted".
 journal=
@@ -10,14 +10,14 @@ export GOGC=400 # the compiler and the linters spend much of their time collecti
 GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=full"
 export GOFLAGS
 
-release=e7da6164 # programs that follow its manual must keep working
+release=ec9d13ea # programs that follow its manual must keep working
 
 # .ci/run skips these tests of the full tier, and .ci/soak runs them. Those of the first line compile
 # large programs, and the others repeat runs or simulate for long.
 slow_tests='Zoo|Edit|PlantedBugsBreakGuarantees|StopWithDelve|PlaygroundInChromium|SavedFailureOutlastsAnUnrelatedEdit'
 slow_tests+='|RunsAreRepeatable|HashesDoNotDependOnTheRuntime|StrategiesDrawGoodPlans'
 slow_tests+='|SlowPlansPass|CorrectServers|Figures|ShortFormsAgreeWithPostgreSQL'
-slow_tests+='|NarrowExcusesHideNoBug|FailureNamesTheStrongestPromise|NamedPromiseSurvivesTheSweep'
+slow_tests+='|FailureNamesTheStrongestPromise|NamedPromiseSurvivesTheSweep'
 slow_tests+='|GuaranteesOfAllDesigns|MergeEqualsOneMachine|ServerIsScaledDown|PolicyWithALimitOfUptime'
 slow_tests+='|LateHeartbeatsAreAStall|CorrelatedLoadGroupsCommits|HuntsTearUnprotectedPages|StallNamesItsDependency'
 slow_tests+='|StatementsAgreeWithTheExportedHistory|ReportAgreesWithItselfAndItsReruns'
@@ -75,9 +75,12 @@ check_steps() {
 	done
 }
 
+# source_version identifies the source for which the journal records a step.
+source_version() { { git rev-parse HEAD; git diff HEAD; } | git hash-object --stdin; }
+
 # run_steps runs the named steps, or all. A step stops at its first error, later
 # steps still run, and the exit code is 1 if any failed. If the variable "journal" names
-# a file, passed steps are recorded there, and skipped until a tracked file changes.
+# a file, passed steps are recorded there, and skipped until source_version changes.
 run_steps() {
 	local name line commit begin code result failed=0 summary=()
 	check_steps || return
@@ -96,7 +99,7 @@ run_steps() {
 			return 64
 		fi
 	done
-	[[ -z $journal ]] || commit=$({ git rev-parse HEAD; git diff HEAD; } | git hash-object --stdin)
+	[[ -z $journal ]] || commit=$(source_version)
 	exec 2>&1
 	trap 'exit 130' INT
 	go version
