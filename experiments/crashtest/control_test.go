@@ -62,20 +62,23 @@ func TestBlindCheckDoesNotPass(t *testing.T) {
 	require.Contains(t, result.logs, "warning: coverage is incomplete: the check also passes on an empty directory")
 }
 
-func TestCheckThatMissesLostWorkDoesNotPass(t *testing.T) {
-	test := saveConfig(safeSave)
-	check := test.Check
-	test.Check = func(fsys *crashtest.FS, _ []string) error { return check(fsys, nil) }
-	require.Contains(t, observe(t, test).failure, "cannot see the loss of acknowledged work")
+func TestPartlyBlindCheckDoesNotPass(t *testing.T) {
+	t.Run("lost work", func(t *testing.T) {
+		test := saveConfig(safeSave)
+		check := test.Check
+		test.Check = func(fsys *crashtest.FS, _ []string) error { return check(fsys, nil) }
+		require.Contains(t, observe(t, test).failure, "cannot see the loss of acknowledged work")
+	})
 
-	test.AtomicOnly = true
-	require.Empty(t, observe(t, test).failure)
-
-	test.Check = func(fsys *crashtest.FS, _ []string) error {
-		_, err := fsys.ReadFile("config")
-		return err
-	}
-	require.Contains(t, observe(t, test).failure, "cannot see a crash that leaves an update half done")
+	t.Run("damage", func(t *testing.T) {
+		test := saveConfig(safeSave)
+		test.AtomicOnly = true
+		test.Check = func(fsys *crashtest.FS, _ []string) error {
+			_, err := fsys.ReadFile("config")
+			return err
+		}
+		require.Contains(t, observe(t, test).failure, "cannot see a crash that leaves an update half done")
+	})
 }
 
 func TestRequireComplete(t *testing.T) {

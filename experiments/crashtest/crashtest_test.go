@@ -230,7 +230,7 @@ func TestSectorSize(t *testing.T) {
 
 	test.Workload = func(fsys *crashtest.FS) error { return runScript(fsys, "write page 0 4096 n") }
 	test.Check = func(fsys *crashtest.FS, _ []string) error {
-		if data, _ := fsys.ReadFile("page"); data[0] != data[4095] {
+		if data, _ := fsys.ReadFile("page"); data[0] != data[4095] || data[0] == 0 {
 			return errors.New("torn block")
 		}
 		return nil

@@ -23,6 +23,8 @@ import (
 	"tornpage/internal/testtier"
 )
 
+func init() { testtier.FewSeeds() }
+
 // recorder keeps what a test says and whether it fails, instead of failing the real test.
 type recorder struct {
 	testing.TB
@@ -133,20 +135,50 @@ func TestManual(t *testing.T) {
 	}
 
 	testtier.FullOnly(t)
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
 	t.Chdir(t.TempDir())
 	failure := builtin(t, "", "local/register", noImages, powerCut)
 	failure.requireFailure(t, "--shell")
-	_, report, _ := strings.Cut(page, "--- FAIL: TestTornPage\n")
-	report, _, _ = strings.Cut(report, "```")
-	for part := range strings.SplitSeq(report, "...") {
-		assert.Contains(t, strings.Join(strings.Fields(failure.log), " "), strings.Join(strings.Fields(part), " "))
-	}
+	compareExcerpt(t, filepath.Join(root, "docs/testing.md"), failure.log)
+	compareExcerpt(t, filepath.Join(root, "README.md"), failure.log)
 
 	// The saved plan fails until the test's setting changes or goes.
 	builtin(t, "seeds=1 shrink=0", "local/register", noImages, powerCut).requireFailure(t, "this is a saved failure")
 	builtin(t, "seeds=1 shrink=0", "local/register", noImages, simtest.Set("disk.sector", "8192"), powerCut).requireFailure(t, "broken")
 	builtin(t, "seeds=1", "local/register", simtest.Set("fpw", "on"), powerCut).requirePass(t, "0 of 20 now")
 	builtin(t, "seeds=1 nearby=0", "local/register", powerCut).requirePass(t, "seeds 1 to 1")
+}
+
+var rewrite = flag.Bool("rewrite", false, "store the present numbers in the manual's excerpts of a failure")
+
+// compareExcerpt checks that a page quotes the log of TestTornPage. Three dots stand for text that it leaves out.
+func compareExcerpt(t *testing.T, file, log string) {
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	page := strings.ReplaceAll(string(text), "\r", "")
+	_, excerpt, _ := strings.Cut(page, "--- FAIL: TestTornPage\n")
+	excerpt, _, _ = strings.Cut(excerpt, "```")
+
+	number := regexp.MustCompile(`\d+`)
+	parts := strings.Split(excerpt, "...")
+	for i, part := range parts {
+		pattern := number.ReplaceAllString(regexp.QuoteMeta(strings.Join(strings.Fields(part), " ")), `(\d+)`)
+		found := regexp.MustCompile(pattern).FindStringSubmatch(strings.Join(strings.Fields(log), " "))
+		require.NotNil(t, found, "%s quotes %q, but the log is:\n%s", file, part, log)
+
+		parts[i] = number.ReplaceAllStringFunc(part, func(string) string {
+			found = found[1:]
+			return found[0]
+		})
+	}
+
+	fresh := strings.Join(parts, "...")
+	if *rewrite {
+		require.NoError(t, os.WriteFile(file, []byte(strings.Replace(page, excerpt, fresh, 1)), 0o644))
+		return
+	}
+	assert.Equal(t, fresh, excerpt, "%s is stale; run .ci/refresh", file)
 }
 
 func TestSetInGeneratedPlans(t *testing.T) {
@@ -172,7 +204,7 @@ func TestStepWithoutEffect(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, step := range []string{"after 100000 wal.flushed on db kill db", "at 50ms for 10ms cut c1 -> c2"} {
 		r := builtin(t, "seeds=2", "local/register", powerCut, simtest.Faults(step))
-		r.requireFailure(t, "never took effect:\n  "+step+"\n")
+		r.requireFailure(t, "step 2 ("+step+") took no effect")
 	}
 }
 

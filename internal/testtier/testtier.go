@@ -65,11 +65,15 @@ func Rapid(quickChecks int) {
 	}
 }
 
+// FewSeeds makes the tests of a package that call simtest or kvtest run a few seeds, and not the 50 of a user's test.
+// Call it from an init function in a test file. The -tornpage flags and their variables take precedence.
+func FewSeeds() { setDefault("tornpage.for", "TORNPAGE_FOR", 0) }
+
 func setDefault(flagName, envName string, value int) {
 	if os.Getenv(envName) != "" {
 		return
 	}
 	if err := flag.Set(flagName, strconv.Itoa(value)); err != nil {
-		panic(fmt.Sprintf("testtier.Rapid needs a package that imports rapid: %v", err))
+		panic(fmt.Sprintf("the tests import no package that defines -%s: %v", flagName, err))
 	}
 }

@@ -61,7 +61,7 @@ func TestRunScript(t *testing.T) {
 	require.Contains(t, w.logs[0], "faults that took effect: power-off")
 
 	for want, script := range map[string]kvtest.Script{
-		"never took effect:\n  after 1 typo on store kill store": crash.AtMark("store", "typo").Kill("store"),
+		"(after 1 typo on store kill store) took no effect": crash.AtMark("store", "typo").Kill("store"),
 		`"stoer"`:                crash.Kill("stoer"),
 		"For must follow":        kvtest.At(0).For(ms),
 		"Occurrence must follow": kvtest.At(0).Occurrence(2),

@@ -248,8 +248,9 @@ func TestSettingsAndMarks(t *testing.T) {
 	s.Marks = []string{"size.tiny", "size.large"}
 	require.Empty(t, watch(t, "TestStore", run(s), "seeds=50").errors)
 	s.Marks = []string{"size.tiny", "size.huge"}
-	require.Equal(t, []string{"50 seeds never reached size.huge: what they are for was not tested"},
-		watch(t, "TestStore", run(s), "seeds=50").errors)
+	missed := watch(t, "TestStore", run(s), "seeds=50").errors
+	require.Len(t, missed, 1)
+	require.Contains(t, missed[0], "inconclusive: the required mark size.huge was reached 0 times")
 	require.Empty(t, watch(t, "TestStore", run(s), "seeds=5").errors, "few seeds may miss a mark by chance")
 }
 
@@ -300,3 +301,5 @@ func TestClientHasOneNumber(t *testing.T) {
 	require.NotNil(t, clients, w.errors[0])
 	require.Equal(t, clients[1], clients[2])
 }
+
+func init() { testtier.FewSeeds() }

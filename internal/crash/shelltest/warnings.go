@@ -71,7 +71,8 @@ func (s *session) runControls(r *crash.Recording) {
 	}
 
 	hints := map[string]string{
-		crash.LostWork:       "; print a line to standard output after each commit, and let the check compare the files with $TORNPAGE_ACKS",
+		crash.LostWork: "; print a line to standard output after each commit, and let the check compare the files with $TORNPAGE_ACKS; " +
+			"if the program promises no durability, pass --atomic-only",
 		"damaged_files":      "; let the check read every file, and fail if one is missing, if a removed one is back or if a command fails",
 		crash.EmptyDirectory: " in $TORNPAGE_DIR, and not --dir",
 	}
