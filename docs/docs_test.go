@@ -28,7 +28,7 @@
 // An argument with a * stands for the first file that matches, such as the bundle of whichever seed failed.
 // In place of a command, a figure can name a page that it summarizes. The soak fails if a
 // figure is stale. One that is marked "slow figure" is checked only by ".ci/soak figures".
-// These commands regenerate the cheap figures, and one slow figure:
+// .ci/refresh regenerates both kinds. These commands do it for the cheap figures, and for one slow figure:
 //
 //	go test ./docs -run TestFigures -rewrite
 //	go test ./docs -timeout 0 -run TestFigures/claims.md/claims-rds -slow -rewrite

@@ -83,7 +83,7 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 
-	c.open[step] = c.count(action)
+	c.open[step] = c.count(step)
 }
 
 func (c *effectCounter) end(step int) {
@@ -124,7 +124,7 @@ func (c *effectCounter) changesNothing(action faults.Action) bool {
 
 func (c *effectCounter) stopCounting(step int) {
 	if before, ok := c.open[step]; ok {
-		c.effects[step].Hits += c.count(c.steps[step].Action) - before
+		c.effects[step].Hits += c.count(step) - before
 		delete(c.open, step)
 	}
 }
@@ -150,10 +150,11 @@ func (c *effectCounter) triggered() (all []narrative.Step) {
 	return all
 }
 
-// count sums the counters of an action's kinds. Of the disks it takes only the action's own.
-func (c *effectCounter) count(action faults.Action) (sum uint64) {
-	switch action.(type) {
-	case faults.Pause, faults.Kill, faults.PowerOff:
+// count sums the counters of a step's kinds. Of the disks it takes only the step's own.
+func (c *effectCounter) count(step int) (sum uint64) {
+	action := c.steps[step].Action
+	_, isPause := action.(faults.Pause)
+	if isTimedCrash := faults.Describe(action).Crashes && c.steps[step].For > 0; isPause || isTimedCrash { // they stop each boot
 		for _, process := range (faults.OnSim{World: c.world}).Under(faults.End(faults.Describe(action).On)) {
 			sum += c.world.Boots(process)
 		}
