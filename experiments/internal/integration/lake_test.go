@@ -71,14 +71,18 @@ func TestShardsShareTheWAL(t *testing.T) {
 	testtier.FullOnly(t)
 	const tpcc = "tpcc tpcc.warehouses=2 tpcc.customers=100 tpcc.items=3000 warmup=50ms"
 	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
-	for _, c := range []struct{ workload, fpw string }{
-		{"tpcb keys=20000 warmup=50ms", "on"},
-		{"tpcb keys=20000 warmup=1s", "off"},
-		{tpcc, "on"},
-		{tpcc, "off"},
+	for _, c := range []struct {
+		workload, fpw string
+		most          float64
+	}{
+		{"tpcb keys=20000 warmup=50ms", "on", 1.3},
+		{"tpcb keys=20000 warmup=1s", "off", 1.3},
+		{tpcc, "on", 1.3},
+		{tpcc, "off", 1.3},
 
 		// Right after a vacuum, most updates also change the visibility map, whose shard then gets a note.
-		{"tpcb keys=20000 warmup=50ms", "off"},
+		// Seeds scatter around 1.3. If that shard got the heap record, the share would be 1.75.
+		{"tpcb keys=20000 warmup=50ms", "off", 1.4},
 	} {
 		_, plan := parsePlan(t, "scenario lake/"+c.workload+" measure=on duration=150ms\nseed 1\n"+
 			"config lake.shards=4 lake.probe=0 fpw="+c.fpw+"\n")
@@ -93,6 +97,6 @@ func TestShardsShareTheWAL(t *testing.T) {
 		share := float64(received) / float64(m.WALBytes)
 		t.Logf("%s fpw=%s: four shards received %.2f times the WAL", c.workload, c.fpw, share)
 		require.Greater(t, share, 0.9)
-		require.LessOrEqual(t, share, 1.3)
+		require.LessOrEqual(t, share, c.most)
 	}
 }

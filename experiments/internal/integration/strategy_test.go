@@ -147,7 +147,7 @@ func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 		operations += len(r.History.Ops)
 	}
 	t.Logf("%d groups of commits in %d operations", grouped, operations)
-	require.GreaterOrEqual(t, 50*grouped, operations)
+	require.GreaterOrEqual(t, 100*grouped, 3*operations)
 }
 
 // Plans with windows depend neither on the jobs nor on where a hunt starts, although they
