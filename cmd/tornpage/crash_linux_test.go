@@ -41,6 +41,7 @@ func TestCrash(t *testing.T) {
 	require.NoError(t, err)
 	require.NotContains(t, string(text), "hunter2")
 
+	readsOneOfTwo := []string{"crash", "--atomic-only", "--check", absentOrWhole, "--run", create + "; echo 1 >unread; sync unread"}
 	for _, c := range []struct {
 		args []string
 		code int
@@ -57,8 +58,9 @@ func TestCrash(t *testing.T) {
 		{append(test, "--check", "true", "--dir", t.TempDir()), app.ExitUnknown, "accepts an empty directory"},
 		{append(test, "--check", absentOrWhole, "--run", create, "--dir", t.TempDir()), app.ExitUnknown, "acknowledged nothing"},
 		{append(test, "--check", absentOrWhole, "--run", create, "--dir", t.TempDir(), "--atomic-only"), app.ExitClean, "passed the check"},
-		{append(test, "--check", exists, "--atomic-only"), app.ExitClean, "incomplete"},
-		{append(test, "--check", exists, "--atomic-only", "--require-complete"), app.ExitUnknown, "the coverage is incomplete"},
+		{append(test, "--check", exists, "--atomic-only"), app.ExitUnknown, "leaves an update half done"},
+		{append(readsOneOfTwo, "--dir", t.TempDir()), app.ExitClean, "incomplete"},
+		{append(readsOneOfTwo, "--dir", t.TempDir(), "--require-complete"), app.ExitUnknown, "the coverage is incomplete"},
 		{[]string{"crash", "--replay", "report.html"}, app.ExitUsage, "line 1: want a header"},
 		{append(test, "--check", "false"), app.ExitUnknown, "fails on the undamaged directory"},
 		{append(test, "--html", "my data/report.html"), app.ExitUsage, "inside --dir"},

@@ -183,6 +183,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "docs/...",
+		may:  []string{"internal/reseed"},
 		why:  "the manual's tests use the product as a reader does, through its commands",
 	},
 	{
