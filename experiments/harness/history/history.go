@@ -97,6 +97,9 @@ func Check(text string, opt Options) (*Report, error) {
 	if !f.suggestInitial(opt) && !f.Transactions {
 		f.explainSurprisingRead()
 	}
+	if f.Verdict.Green() {
+		f.requireUse()
+	}
 	v := &f.Verdict
 	if v.Evidence.Malformed {
 		return nil, f.locate(v.What)
@@ -192,12 +195,18 @@ func (f *file) checkRegisters() {
 	f.Property, f.Verdict = "linearizable", checkers.Worst(new(checkers.Checker).Check(h))
 	if f.Verdict.Green() {
 		f.Verdict.Check = "linear"
-		f.requireUse(run.RegisterUse(h))
 	}
 }
 
 // requireUse makes a verdict that holds undecided, if any database could have produced the history.
-func (f *file) requireUse(u *run.Use) {
+func (f *file) requireUse() {
+	var u *run.Use
+	if f.Transactions {
+		u = transactionUse(f.transactions)
+	} else {
+		u = run.RegisterUse(f.registers)
+	}
+
 	f.Gaps = u.Gaps("record a test in which writes, and reads of the same keys, succeed")
 	if len(f.Gaps) > 0 {
 		f.Verdict.Result, f.Verdict.What = checkers.Undecided, f.Gaps.Summary()

@@ -102,9 +102,6 @@ func (f *file) checkTransactions(opt Options) {
 	if asked.bounded && f.Verdict.Result == checkers.Broken {
 		f.checkLowerBound(opt)
 	}
-	if f.Verdict.Green() {
-		f.requireUse(transactionUse(f.transactions))
-	}
 	f.Verdict.Details = slices.DeleteFunc(f.Verdict.Details, transactionText.MatchString) // Counterexample has them
 	if f.names != nil || opt.levelName != "" {
 		f.compareWithElle(cmp.Or(opt.levelName, opt.Level.String()), opt)

@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/reseed"
 )
 
 // TestStatements prints the statements of plans. They must survive in a bundle, and watching must not change the run.
@@ -53,10 +54,16 @@ func TestStatementsFollowTheMeaningsOfMarks(t *testing.T) {
 		design.Marks = marks
 		sc, err := experiments.Compose(design, builtin.Workload())
 		require.NoError(t, err)
-		m, err := sc.Trace(faults.Plan{Scenario: sc.Name, Seed: 2}, run.Options{})
-		require.NoError(t, err)
 
-		s, _ := m.Statements().Find(narrative.TornPages)
+		var s narrative.Statement
+		reseed.Seed(t, 2, func(seed uint64) (isTorn bool) {
+			m, err := sc.Trace(faults.Plan{Scenario: sc.Name, Seed: seed}, run.Options{})
+			require.NoError(t, err)
+			require.True(t, m.Green(), m.Worst())
+
+			s, isTorn = m.Statements().Find(narrative.TornPages)
+			return isTorn
+		})
 		require.Contains(t, s.Text, "torn by the final power cut, and "+want)
 	}
 }
