@@ -258,8 +258,8 @@ func (d *Driver) seeds() {
 func (d *Driver) gapsOf(all *search.Totals) pass.Gaps {
 	d.t.Helper()
 
-	// A test's settings may turn off the code behind a required mark. A test without flags could then never pass.
-	if d.opt.least > 0 && len(d.settings) > 0 {
+	// The seeds of a test without flags can miss a rare mark of a design, and its settings can turn one off.
+	if d.opt.least > 0 && !d.cfg.Custom {
 		all.Missed = slices.DeleteFunc(all.Missed, func(mark string) bool {
 			if mark != sim.MarkIOUnprotected {
 				d.t.Logf("warning: %s", all.DescribeMissed(mark))
