@@ -145,8 +145,8 @@ func (q *queue) simulate(ctx context.Context, run plan.Run, seed uint64, windowO
 		}
 		point, err := NewPoint(result, q.study.Metrics...)
 		if err == nil && !windowOnly {
-			whole := inOneWindow(run.Plan, result.Virtual, bench.StatsOf(result.Stats).Measurement.Counters)
-			err = point.tearUnprotected(run.Scenario, whole, q.simulatorOptions(ctx))
+			whole := inOneWindow(run.Plan, result.Virtual)
+			err = point.tearUnprotected(run.Scenario, whole, bench.StatsOf(result.Stats).Measurement.Counters, q.simulatorOptions(ctx))
 		}
 		return point, err
 	})

@@ -17,20 +17,31 @@ const enoughTears, mostTearingAttempts = 5, 6
 
 // tearUnprotected repeats the plan of a trial that counted unprotected page writes and did no damage, with crashes
 // within such writes. A count alone proves nothing, because a layer beneath the engine may protect the pages.
-func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, opt run.Options) error {
+// counters are those of a measured run, or nil.
+func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, counters map[string]uint64, opt run.Options) error {
 	tearingPlans := sc.Harness().TearingPlans
 	if countUnprotected(*t) == 0 || t.Outcome.harms() || tearingPlans == nil {
 		return nil
 	}
 
 	// If the write was of a page that the run did not simulate, a repetition may meet other writes. It can then show only damage.
-	_, isOtherPage := faults.Lookup(plan.Config, setting.PolicyCopyKey)
-
+	isOtherPage := counters[setting.UnprotectedCopy(1)] > 0
 	for attempt := uint64(0); attempt < mostTearingAttempts && t.UnprotectedTears < enoughTears; attempt++ {
-		for _, p := range tearingPlans(plan) {
+		// Such a write can be too rare to recur under another seed, so each attempt simulates the page of the next one.
+		repetition := plan
+		next, isKnown := counters[setting.UnprotectedCopy(attempt+1)]
+		if isOtherPage {
+			simulated := cmp.Or(next, counters[setting.UnprotectedCopy(1)])
+			repetition.Config = faults.WithValues(plan.Config, faults.KV{Key: setting.PolicyCopyKey, Value: fmt.Sprint(simulated)})
+		}
+		if !isOtherPage || !isKnown {
+			repetition.Seed += attempt * MaxRuns // beyond the seeds of the study's other runs
+		}
+
+		for _, p := range tearingPlans(repetition) {
 			// The first write of a page may go to a double-write buffer, so every other attempt skips some writes.
 			for i := range p.Steps {
-				if trigger := &p.Steps[i].Trigger; trigger.Mark == sim.MarkIOUnprotected && attempt%2 == 1 {
+				if trigger := &p.Steps[i].Trigger; trigger.Mark == sim.MarkIOUnprotected && attempt%2 == 1 && !isOtherPage {
 					trigger.Count *= 2 + attempt/2
 				}
 			}
@@ -46,7 +57,6 @@ func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, opt r
 				t.UnprotectedTears += countAimedTears(result)
 			}
 		}
-		plan.Seed += MaxRuns // beyond the seeds of the study's other runs
 	}
 	return nil
 }
@@ -66,14 +76,11 @@ func countAimedTears(r *run.Result) int {
 }
 
 // inOneWindow returns a measured plan in which faults can strike from the first transaction on, since they
-// act only within the window. It simulates the page of the first unprotected write that the counters know.
-func inOneWindow(p faults.Plan, length time.Duration, counters map[string]uint64) faults.Plan {
+// act only within the window.
+func inOneWindow(p faults.Plan, length time.Duration) faults.Plan {
 	const window = "window=fixed window.settle=0 warmup=0s warmup.transactions=0 duration=%dms"
 	p.Params = faults.WithValues(p.Params, Settings(fmt.Sprintf(window, 2*length.Milliseconds()))...) // restarts take time too
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.stop-loop", Value: "on"})
-	if n := counters[setting.UnprotectedCopy]; n > 0 {
-		p.Config = faults.WithValues(p.Config, faults.KV{Key: setting.PolicyCopyKey, Value: fmt.Sprint(n)})
-	}
 	return p
 }
 

@@ -49,7 +49,7 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 	}
 
 	plan.Params = faults.WithValues(plan.Params, faults.KV{Key: "horizon", Value: faults.FormatDuration(survey.Virtual)})
-	err = trial.tearUnprotected(a.run.Scenario, plan, run.Options{Context: ctx, Reuse: reuse})
+	err = trial.tearUnprotected(a.run.Scenario, plan, nil, run.Options{Context: ctx, Reuse: reuse})
 	return trial, err
 }
 

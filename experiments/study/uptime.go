@@ -102,7 +102,7 @@ func (q *queue) measureQuietServer(ctx context.Context, c describe.Config, check
 			p.Metrics[imagesPerCheckpoint] = float64(u.Images) / float64(u.Checkpoints)
 		}
 		if checkpoints > 0 { // this run repeats the start of the young server
-			err = p.tearUnprotected(c.Scenario, inOneWindow(c.Plan, u.End, u.Counters), q.simulatorOptions(ctx))
+			err = p.tearUnprotected(c.Scenario, inOneWindow(c.Plan, u.End), u.Counters, q.simulatorOptions(ctx))
 		}
 		return p, err
 	})

@@ -1,5 +1,7 @@
 package setting
 
+import "fmt"
+
 // Keys of the settings that a design with a user's image policy has.
 const (
 	PolicyScaleKey = "policy.scale"
@@ -13,8 +15,14 @@ const (
 const (
 	UnprotectedWrites = "unprotected_page_writes"     // that redo could not have repaired
 	FirstUnprotected  = UnprotectedWrites + "_from_s" // the time of the first, in seconds of the policy's clock
-	UnprotectedCopy   = UnprotectedWrites + "_copy"   // the value of PolicyCopyKey that simulates the page of the first
 )
+
+// KnownCopies is the number of counters UnprotectedCopy.
+const KnownCopies = 6
+
+// UnprotectedCopy names the counter with the value of PolicyCopyKey that simulates the nth page
+// with an unprotected write, from 1. The values are distinct.
+func UnprotectedCopy(nth uint64) string { return fmt.Sprint(UnprotectedWrites, "_copy_", nth) }
 
 // Counters of the images that such a policy has asked for during the window, on pages that stand for several.
 const (

@@ -289,14 +289,25 @@ func (p *LocalPolicy) DataDisk(disk host.Disk) host.Disk {
 			if n == 0 { // only the simulated copy reaches the disk, where a crash can tear it
 				p.view.simulated.Unprotected(p.server, written)
 			}
+
 			if metrics.Counters[setting.UnprotectedWrites]++; metrics.Counters[setting.UnprotectedWrites] == 1 {
 				metrics.Counters[setting.FirstUnprotected] = uint64(p.view.now().Seconds())
-				metrics.Counters[setting.UnprotectedCopy] = uint64(n)
 			}
+			noteUnprotectedCopy(metrics.Counters, uint64(n))
 		}
 
 		if check(0); !c.isHot {
 			p.view.repeat(id, check)
 		}
 	})
+}
+
+// noteUnprotectedCopy stores the number of a copy in the first free counter setting.UnprotectedCopy, unless one has it.
+func noteUnprotectedCopy(counters map[string]uint64, n uint64) {
+	for nth := uint64(1); nth <= setting.KnownCopies; nth++ {
+		if known, isTaken := counters[setting.UnprotectedCopy(nth)]; !isTaken || known == n {
+			counters[setting.UnprotectedCopy(nth)] = n
+			return
+		}
+	}
 }
