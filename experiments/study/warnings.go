@@ -53,10 +53,6 @@ func (a *Arm) findGaps() (gaps pass.Gaps) {
 			own = append(own, pass.Gap{Reason: fmt.Sprintf("%s: the fault %q took no effect in any seed", a.Name, fault),
 				Next: "make sure that it begins within --duration, and that it meets a message or a disk call; or remove it"})
 		}
-		if a.estimate == nil && p.Metrics[Throughput] == 0 {
-			own = append(own, pass.Gap{Reason: a.Name + ": no transaction committed in any seed",
-				Next: "raise --duration, or end the faults within it"})
-		}
 		if i == 0 {
 			gaps = own
 		}
