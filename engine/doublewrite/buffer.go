@@ -13,6 +13,8 @@ import (
 type Config struct {
 	BatchPages int // pages per batch
 	Batches    int // slots in the ring
+
+	Bypasses func(*page.Page) bool // optionally chooses pages that are written in place at once, unprotected
 }
 
 // The marks that writeBufferFile reaches between a write and its sync.
@@ -20,14 +22,6 @@ const (
 	markBuffered      = "doublewrite.buffered"
 	markHeaderWritten = "doublewrite.header-written"
 )
-
-// defaultBatches makes a ring of 64 MiB with batches of 128 pages.
-const defaultBatches = 64
-
-// Open is OpenRing with DefaultBatches.
-func Open(m host.Machine, disk host.Disk, batchPages int) (host.Disk, error) {
-	return OpenRing(m, disk, Config{BatchPages: max(batchPages, 1), Batches: defaultBatches})
-}
 
 // OpenRing repairs torn pages on a disk of m, and returns the disk with its relation
 // files protected. They must be read and written in whole pages.
@@ -37,7 +31,7 @@ func OpenRing(m host.Machine, disk host.Disk, cfg Config) (host.Disk, error) {
 		return nil, fmt.Errorf(message, cfg.Batches, cfg.BatchPages, maxCount)
 	}
 	b := &buffer{
-		Disk: disk, m: m,
+		Disk: disk, m: m, bypasses: cfg.Bypasses,
 		files:      map[string]*fileState{},
 		fileLatch:  host.NewLatch(m, host.WaitDataSync),
 		syncLatch:  host.NewLatch(m, host.WaitDataSync),
@@ -53,10 +47,10 @@ func OpenRing(m host.Machine, disk host.Disk, cfg Config) (host.Disk, error) {
 	return b, nil
 }
 
-// Protects reports whether OpenRing has returned a disk.
-func Protects(disk host.Disk) bool {
-	_, is := disk.(*buffer)
-	return is
+// Protects reports whether OpenRing has returned a disk, and a write of p goes through its buffer.
+func Protects(disk host.Disk, p *page.Page) bool {
+	b, isBuffer := disk.(*buffer)
+	return isBuffer && (b.bypasses == nil || !b.bypasses(p))
 }
 
 // buffer is a host.Disk whose data files are written through the buffer file.
@@ -70,11 +64,12 @@ type buffer struct {
 	file host.File
 	ring ring // as it is on disk
 
-	first, written, next uint64 // first is the first batch since Open
+	first, written, next uint64 // first is the first batch since OpenRing
 	open, flushing       batch
 	flushOpen            bool // a sync waits for the open batch
 
-	files map[string]*fileState
+	files    map[string]*fileState
+	bypasses func(*page.Page) bool // may be nil
 
 	fileLatch  *host.Latch // held to write and sync the buffer file
 	syncLatch  *host.Latch // held to sync data files and to retire batches

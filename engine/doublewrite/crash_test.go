@@ -247,7 +247,7 @@ func TestHeaderlessBufferFileRepairsPage(t *testing.T) {
 	runOnce(t, func(m host.Machine, raw host.Disk) error {
 		writeFile(m, raw, fileName, append(header, entries...))
 		writeFile(m, raw, "rel-7", append(versionedPage(2)[:4096], versionedPage(1)[4096:]...))
-		if _, err := Open(m, raw, 128); err != nil {
+		if _, err := OpenRing(m, raw, Config{BatchPages: 128, Batches: 64}); err != nil {
 			return err
 		}
 		f, err := raw.Open("rel-7", host.ClassData, false)
@@ -265,7 +265,7 @@ func TestOpenRefuses(t *testing.T) {
 		header := ring{tail: 7, slots: 4, batchPages: 4}.encode()
 		header[8]++
 		writeFile(m, raw, fileName, header)
-		_, damaged = Open(m, raw, 4)
+		_, damaged = OpenRing(m, raw, Config{BatchPages: 4, Batches: 64})
 		return nil
 	})
 	require.ErrorIs(t, damaged, errDamagedHeader)

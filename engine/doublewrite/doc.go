@@ -19,7 +19,7 @@
 // A sync of a data file, which a checkpoint asks for, takes that file's pages through
 // all stages at once. Page writes wait only while both batches in memory are full.
 //
-// Open replays the batches from the tail on, oldest first, until one fails its
+// OpenRing replays the batches from the tail on, oldest first, until one fails its
 // checksum. WAL replay then sees only whole pages, with or without page checksums.
 //
 // # Rules
@@ -45,7 +45,7 @@
 // works without page checksums. InnoDB's purge and page cleaner are not modelled.
 //
 // Earlier releases kept one batch at the start of the buffer file, without a header.
-// Open replays that batch and converts the file.
+// OpenRing replays that batch and converts the file.
 //
 // Read ring.go and batch.go for the format, then buffer.go, restore.go and file.go.
 package doublewrite

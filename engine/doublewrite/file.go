@@ -129,6 +129,10 @@ func (f *dataFile) WriteAt(p []byte, off int64) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	if len(p) == page.Size && !Protects(f.buffer, (*page.Page)(p)) {
+		f.buffer.retireFile(f.name) // or the flusher, or recovery, could write an older version over this one
+		return f.File.WriteAt(p, off)
+	}
 	for one := range slices.Chunk(p, page.Size) {
 		f.buffer.add(at, (*page.Page)(one))
 		at.block++
@@ -137,8 +141,8 @@ func (f *dataFile) WriteAt(p []byte, off int64) (int, error) {
 }
 
 func (f *dataFile) Sync() error {
-	if !f.buffer.retireFile(f.name) {
-		f.syncInPlace() // an earlier process may have left a truncation unsynced
+	if !f.buffer.retireFile(f.name) || f.buffer.bypasses != nil {
+		f.syncInPlace() // for pages that bypassed the buffer, and a truncation that an earlier process left unsynced
 	}
 	return nil
 }

@@ -57,6 +57,9 @@ type PageState struct {
 	LastImage wal.LSN
 	// Record is the kind of the WAL record that changes the page. In OnWrite it is XLOG/FPI_FOR_WRITE.
 	Record wal.Kind
+
+	IsIndex bool   // the page belongs to a B-tree, and not to a heap
+	XID     uint32 // the transaction that makes the change; 0 in OnWrite, and for a change without one, such as pruning
 }
 
 // imager applies the ImagePolicy of one boot.
@@ -160,7 +163,8 @@ func (s *Storage) addImages(m *wal.MTR, builtFor wal.LSN) error {
 		if !s.fpw || p == nil || id.Rel.HasParts() {
 			continue
 		}
-		wanted := s.policy.OnChange(PageState{id, p, s.policy.starts[0].End, s.policy.lastImage[id], wal.KindOf(m.Rmgr(), m.Info())})
+		record := wal.KindOf(m.Rmgr(), m.Info())
+		wanted := s.policy.OnChange(PageState{id, p, s.policy.starts[0].End, s.policy.lastImage[id], record, p.IsIndex(), m.XID()})
 		if wanted && !hasImage && flags&(wal.WillInit|wal.NoImage|wal.Implied) == 0 {
 			m.WantImage(i)
 			added = true
@@ -187,7 +191,7 @@ func (s *Storage) markIfUnprotected(id page.ID) {
 // No change of the page may be logged during the call, or redo would undo it with this image.
 func (s *Storage) logImageForWrite(id page.ID, p *page.Page, redoStart wal.LSN) {
 	record := wal.KindOf(wal.RmgrXLOG, wal.InfoFPIForWrite)
-	if !s.fpw || id.Rel.HasParts() || !s.policy.OnWrite(PageState{id, p, redoStart, s.policy.lastImage[id], record}) {
+	if !s.fpw || id.Rel.HasParts() || !s.policy.OnWrite(PageState{id, p, redoStart, s.policy.lastImage[id], record, p.IsIndex(), 0}) {
 		return
 	}
 

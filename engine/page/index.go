@@ -73,6 +73,9 @@ func (p *Page) IndexOpaque() (o IndexOpaque, ok bool) {
 		Flags: le.Uint16(b[12:]), Cycle: le.Uint16(b[14:])}, true
 }
 
+// IsIndex reports whether p is a page of a B-tree, as opposed to a heap.
+func (p *Page) IsIndex() bool { return p.Special() == indexPos }
+
 // SetIndexOpaque writes the special area of an index page.
 func (p *Page) SetIndexOpaque(o IndexOpaque) {
 	b := p[indexPos:]

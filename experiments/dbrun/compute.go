@@ -39,13 +39,14 @@ func (x *Run) Writer(m host.Machine, recoveredMark string, newStorage func(host.
 	if err != nil {
 		x.Env.Server(m).Exit(err)
 	}
-	var st engine.Storage
-	st = newStorage(scenario.OnMark(m, func(mark string) {
+	var own engine.Storage // a wrapper need not know the durable LSN while it opens
+	own = newStorage(scenario.OnMark(m, func(mark string) {
 		x.Observer.Marked(w, mark)
 		if mark == recoveredMark {
-			x.Observer.Recovered(w, st)
+			x.Observer.Recovered(w, own)
 		}
 	}), eng)
+	st := x.wrap(m, own)
 	w, x.Engine = x.Mode.Watch(m, st), eng
 	x.Storage, _ = embedded.As[LocalStats](st)
 	x.Observer.Opening(eng)
@@ -72,6 +73,7 @@ func (x *Run) Writer(m host.Machine, recoveredMark string, newStorage func(host.
 func (x *Run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) scenario.ObservedStorage {
 	x.collect()
 	delete(x.Replicas, m.Name())
+	st = x.wrap(m, st)
 	w := x.Mode.Watch(m, st)
 	x.hook(cfg, &w)
 	return scenario.ObservedStorage{
@@ -82,6 +84,20 @@ func (x *Run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) sc
 			x.writerOpened(m, w, eng, st)
 		},
 	}
+}
+
+// wrap puts a writer's storage behind the wrappers of scenario.WrapStorage.
+func (x *Run) wrap(m host.Machine, st engine.Storage) engine.Storage {
+	type inner struct{ engine.Storage }
+	type wrapped struct {
+		engine.Storage
+		inner // gets no calls, but embedded.As finds the optional methods here that the wrapper hides
+	}
+
+	for _, wrap := range x.Env.StorageWrappers {
+		st = &wrapped{wrap(x.Env, m, st), inner{st}}
+	}
+	return st
 }
 
 func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine, st engine.Storage) {

@@ -56,6 +56,8 @@ type Env struct {
 	// WrapWriter, if set, is called by Serve and returns the backend to serve. It may
 	// start further listeners and must not block. Whoever sets it calls the previous value.
 	WrapWriter func(host.Machine, db.Backend) db.Backend
+	// StorageWrappers are those of WrapStorage, innermost first. The runner applies them.
+	StorageWrappers []func(*Env, host.Machine, engine.Storage) engine.Storage
 	// OnReplica, if set, is called with each replica that begins to serve. It may start
 	// further listeners and must not block. Whoever sets it calls the previous value.
 	OnReplica func(host.Machine, db.Backend)

@@ -20,22 +20,9 @@ func main() {
 	d.Name, d.About, d.Variants = "twice", "one writer that writes each page twice", nil
 	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
 		env.Settings.Local.FullPageWrites = false
-		return local.Topology(env, func(m host.Machine) { local.Boot(env, machine{m, openDisk(env, m)}) }), nil
+		return local.Topology(env, func(m host.Machine) { local.Boot(env, m) }), nil
 	}
-	cli.Main(cli.Extensions{Designs: []scenario.Design{d}})
-}
-
-// machine replaces the data disk.
-type machine struct {
-	host.Machine
-	data host.Disk
-}
-
-func (m machine) Disk(name string) host.Disk {
-	if name == "data" {
-		return m.data
-	}
-	return m.Machine.Disk(name)
+	cli.Main(cli.Extensions{Designs: []scenario.Design{scenario.WrapDisk(d, "data", openDisk)}})
 }
 
 // disk keeps a copy of the page that is being written in the file "copy":
@@ -51,8 +38,8 @@ type disk struct {
 const nameAt, checksumAt, copySize = page.Size + 8, page.Size + 60, page.Size + 64
 
 // openDisk writes the copied page again, in case a power cut tore it.
-func openDisk(env *scenario.Env, m host.Machine) *disk {
-	d := &disk{Disk: m.Disk("data"), env: env, m: m, latch: host.NewLatch(m, host.WaitDataWrite)}
+func openDisk(env *scenario.Env, m host.Machine, data host.Disk) (host.Disk, error) {
+	d := &disk{Disk: data, env: env, m: m, latch: host.NewLatch(m, host.WaitDataWrite)}
 	var err error
 	d.copy, err = d.Disk.Open("copy", host.ClassData, true)
 	d.must(err)
@@ -64,21 +51,20 @@ func openDisk(env *scenario.Env, m host.Machine) *disk {
 		d.must(err)
 	}
 	if crc32.ChecksumIEEE(b[:checksumAt]) != binary.LittleEndian.Uint32(b[checksumAt:]) {
-		return d // the copy is torn, so its page was not touched yet
+		return d, nil // the copy is torn, so its page was not touched yet
 	}
 
 	f, err := d.Open(string(bytes.TrimRight(b[nameAt:checksumAt], "\x00")), host.ClassData, true)
 	d.must(err)
 	_, err = f.WriteAt(b[:page.Size], int64(binary.LittleEndian.Uint64(b[page.Size:])))
 	d.must(err)
-	d.must(f.Close())
-	return d
+	return d, f.Close()
 }
 
 // must ends the server after an error, because a page may then be torn.
 func (d *disk) must(err error) {
 	if err != nil {
-		d.env.Server(d.m).Exit(err)
+		d.m.Exit(err)
 	}
 }
 

@@ -110,7 +110,9 @@ type PageChain struct {
 	Age    time.Duration // since the oldest delta arrived
 	Idle   time.Duration // since the newest delta arrived
 
-	Record wal.Kind // of the WAL record that is the new delta; zero with IsRead or IsIdle
+	Record  wal.Kind // of the WAL record that is the new delta; zero with IsRead or IsIdle
+	XID     uint32   // of that record's transaction, if it has one
+	IsIndex bool     // the page belongs to a B-tree
 }
 
 // Events are optional callbacks for checks and metrics. They must not block or

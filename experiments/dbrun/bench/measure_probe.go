@@ -92,6 +92,11 @@ func (p Probe) Run(x *dbrun.Run) (_ *Usage, err error) {
 	if x.Topology.WAL != nil {
 		u.WALDisk = x.Topology.WAL.Disk
 	}
+	if p.Wrap != nil {
+		x.Env.StorageWrappers = append(x.Env.StorageWrappers, func(_ *scenario.Env, machine host.Machine, st engine.Storage) engine.Storage {
+			return p.Wrap(machine, st, func() (uint64, bool) { return m.Commits, m.metrics.Active && m.start > 0 })
+		})
+	}
 	if m.probe = &p; p.Transactions > 0 {
 		u.Busy = m.measureTransactions()
 	} else {
@@ -111,14 +116,6 @@ func (p Probe) Run(x *dbrun.Run) (_ *Usage, err error) {
 		}
 	}
 	return u, nil
-}
-
-// wrap applies Wrap. p may be nil.
-func (p *Probe) wrap(machine host.Machine, st engine.Storage, m *meter) engine.Storage {
-	if p == nil || p.Wrap == nil {
-		return st
-	}
-	return p.Wrap(machine, st, func() (uint64, bool) { return m.Commits, m.metrics.Active && m.start > 0 })
 }
 
 // measureTransactions measures the probe's window, and returns the busy time in it.

@@ -27,7 +27,7 @@ type meteredStorage struct {
 }
 
 func (m *meter) Watch(machine host.Machine, st engine.Storage) oracle.Writer {
-	s := &meteredStorage{Storage: m.probe.wrap(machine, st, m), machine: machine, meter: m, pending: map[wal.LSN]time.Duration{}}
+	s := &meteredStorage{Storage: st, machine: machine, meter: m, pending: map[wal.LSN]time.Duration{}}
 	m.writers = append(m.writers, s)
 	m.LostStorageMethods = embedded.Hides[dbrun.Checkpointer](st) || embedded.Hides[dbrun.LocalStats](st)
 	return s

@@ -7,13 +7,18 @@ import (
 
 	"tornpage/engine/doublewrite"
 	"tornpage/engine/host"
+	"tornpage/engine/page"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
 // Design returns the design.
-func Design() scenario.Design {
+func Design() scenario.Design { return Except(nil) }
+
+// Except returns the design with a buffer that some pages bypass, such as those of (*page.Page).IsIndex.
+// Protect them with local.WithImagePolicy, and rename the result.
+func Except(bypasses func(*page.Page) bool) scenario.Design {
 	d := local.Design()
 	d.Name, d.About = "doublewrite", "one writer whose pages go through a double-write buffer, without full-page writes (InnoDB)"
 	d.Settings = slices.DeleteFunc(scenario.LocalSettings(), func(s scenario.Setting) bool { return configuresImages(s.Key) })
@@ -21,7 +26,12 @@ func Design() scenario.Design {
 	d.Build, d.Faults = build, drawnFaults
 	d.Estimate.Design, d.Variants = d.Name, nil
 	d.ModelledOn = map[string]string{d.Name: "InnoDB's double write"}
-	return d
+
+	return scenario.WrapDisk(d, "data", func(env *scenario.Env, m host.Machine, data host.Disk) (host.Disk, error) {
+		ring := readRing(env.Values)
+		ring.Bypasses = bypasses
+		return doublewrite.OpenRing(m, data, ring)
+	})
 }
 
 func readRing(v *scenario.Values) doublewrite.Config {
@@ -33,31 +43,10 @@ func readRing(v *scenario.Values) doublewrite.Config {
 }
 
 func build(env *scenario.Env) (scenario.Topology, error) {
-	ring := readRing(env.Values)
-	env.Settings.Local.FullPageWrites = false
-	t := local.Topology(env, func(m host.Machine) {
-		server := env.Server(m)
-		data, err := doublewrite.OpenRing(server, m.Disk("data"), ring)
-		if err != nil {
-			server.Exit(err)
-		}
-		local.Boot(env, protectedMachine{m, data})
-	})
+	env.Settings.Local.FullPageWrites = env.Settings.Local.NewImagePolicy != nil // only a policy logs images
+	t := local.Topology(env, func(m host.Machine) { local.Boot(env, m) })
 	t.WAL.IfRecognized, t.Guarantees = false, scenario.StandardGuarantees
 	return t, nil
-}
-
-// protectedMachine is a machine with another data disk.
-type protectedMachine struct {
-	host.Machine
-	data host.Disk
-}
-
-func (m protectedMachine) Disk(name string) host.Disk {
-	if name == "data" {
-		return m.data
-	}
-	return m.Machine.Disk(name)
 }
 
 func drawnFaults(uses scenario.Features) scenario.Faults {

@@ -80,14 +80,6 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	return t, nil
 }
 
-// attachedMachine has WAL and data on one volume.
-type attachedMachine struct {
-	host.Machine
-	volume host.Disk
-}
-
-func (m attachedMachine) Disk(string) host.Disk { return m.volume }
-
 func (in *instance) bootStore(m host.Machine) {
 	objects.Run(scenario.OnMark(in.env.Server(m), in.countTransfer), in.objects)
 }
@@ -121,7 +113,7 @@ func (in *instance) boot(machine host.Machine) {
 	m.Sleep(in.stopped)
 	in.warmUp(m, v, disk)
 	in.previous = v
-	local.Boot(in.env, attachedMachine{machine, disk})
+	local.Boot(in.env, scenario.WithDisk(scenario.WithDisk(machine, "wal", disk), "data", disk))
 }
 
 // reportProgress sets the gauge of a restored volume. v is nil until it has opened.

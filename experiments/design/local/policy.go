@@ -15,7 +15,7 @@ import (
 )
 
 var errPolicyNeverAsked = scenario.InputError{Err: errors.New("the image policy is never asked, because this design does not log page images " +
-	"through engine/local; give local.WithImagePolicy the design local, streaming, mirrored or lazy, or use lake.WithImagePolicy")}
+	"through engine/local; give local.WithImagePolicy the design local, streaming, mirrored, lazy or doublewrite, or use lake.WithImagePolicy")}
 
 // WithImagePolicy returns a design whose servers follow a policy in place of full-page writes.
 // The design d is Design, or one that is built on it, such as streaming. Rename the result.

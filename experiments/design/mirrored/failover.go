@@ -74,7 +74,7 @@ func (p *pair) boot(m host.Machine) {
 	disks := volume.NewAttachment(server, cfg)
 	member := p.members.Join(server)
 	member.AwaitPromotion(func() bool { return p.stalled(disks) })
-	p.env.Writer(attachedMachine{m, disks}, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
+	p.env.Writer(onVolume(m, disks), localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
 		guard := func(eng *compute.Engine) db.Backend { return p.members.Checked(m.Name(), member.Guard(eng)) }
 		return &leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), guard, disks}
 	})

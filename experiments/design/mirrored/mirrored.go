@@ -110,7 +110,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	metadata.Disks = []sim.Disk{{Name: metadataDisk}} // the plan's settings describe the volume's disks
 	t.Nodes = slices.Concat(
 		[]scenario.Node{env.ComputeNode(scenario.WriterName, zoneA.name, func(m host.Machine) {
-			localdesign.Boot(env, attachedMachine{m, volume.Attach(env.Server(m), attachedIn(zoneA, cfg))})
+			localdesign.Boot(env, onVolume(m, volume.Attach(env.Server(m), attachedIn(zoneA, cfg))))
 		})},
 		volumeServers(env, zoneA, cfg, check), volumeServers(env, zoneB, cfg, check),
 		[]scenario.Node{env.ComputeNode(standbyName, zoneB.name, func(m host.Machine) { volume.RunStandby(m, attachedIn(zoneB, cfg)) }), metadata})
@@ -196,13 +196,10 @@ func volumeSizes(env *scenario.Env) volume.Config {
 	}
 }
 
-// attachedMachine is a machine whose disks are on a volume.
-type attachedMachine struct {
-	host.Machine
-	disks host.Machine
+// onVolume returns m with the disks of an attached volume.
+func onVolume(m, attached host.Machine) host.Machine {
+	return scenario.WithDisk(scenario.WithDisk(m, "wal", attached.Disk("wal")), "data", attached.Disk("data"))
 }
-
-func (m attachedMachine) Disk(name string) host.Disk { return m.disks.Disk(name) }
 
 func targets(uses scenario.Features) scenario.Faults {
 	f := localdesign.Faults("mirrored", uses)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -74,7 +75,7 @@ func testDesigns() []scenario.Design {
 	add("bad-redo-start", local.Design(), func() storage.ImagePolicy {
 		return storage.ImagePolicy{RedoStart: func(starts []wal.LSN) wal.LSN { return starts[0] + 1 }}
 	})
-	return append(designs, limitedDesigns()...)
+	return slices.Concat(designs, limitedDesigns(), hybridDesigns())
 }
 
 // slidingPolicy always starts redo two checkpoints back, so a page's image may follow its first change there.
@@ -235,7 +236,7 @@ func TestStudyReachesHiddenLimits(t *testing.T) {
 }
 
 func TestPolicyThatIsNeverAskedIsAnError(t *testing.T) {
-	for _, design := range []string{"unused-lake", "unused-doublewrite"} {
+	for _, design := range []string{"unused-lake", "unused-remote"} {
 		output, code := command(t, "hunt --seeds 1 "+design+"/register")
 		require.NotZero(t, code)
 		require.Contains(t, output, "the image policy is never asked")

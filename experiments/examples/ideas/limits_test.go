@@ -7,9 +7,9 @@ import (
 	storage "tornpage/engine/local"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
-	"tornpage/experiments/design/doublewrite"
 	"tornpage/experiments/design/lake"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/design/remote"
 	"tornpage/experiments/scenario"
 )
 
@@ -30,7 +30,7 @@ func limitedDesigns() (designs []scenario.Design) {
 	add("distance", local.Design(), distancePolicy)
 	add("timer", local.Design(), timerPolicy)
 	add("unused-lake", lake.Design(), highBlocksPolicy)
-	add("unused-doublewrite", doublewrite.Design(), highBlocksPolicy)
+	add("unused-remote", remote.Design(), highBlocksPolicy)
 	return designs
 }
 

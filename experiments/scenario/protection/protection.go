@@ -155,30 +155,11 @@ func (c Config) Protect(env *scenario.Env, n *scenario.Node) (err error) {
 	}
 
 	if c.Name == DoubleWrite {
-		boot := n.Boot
-		n.Boot = func(m host.Machine) {
-			server := env.Server(m)
-			data, err := doublewrite.OpenRing(server, m.Disk("data"), c.Ring)
-			if err != nil {
-				server.Exit(err)
-			}
-			boot(protectedMachine{m, data})
-		}
+		env.WrapNodeDisk(n, "data", func(_ *scenario.Env, m host.Machine, data host.Disk) (host.Disk, error) {
+			return doublewrite.OpenRing(m, data, c.Ring)
+		})
 	}
 	return nil
-}
-
-// protectedMachine is a machine with another data disk.
-type protectedMachine struct {
-	host.Machine
-	data host.Disk
-}
-
-func (m protectedMachine) Disk(name string) host.Disk {
-	if name == "data" {
-		return m.data
-	}
-	return m.Machine.Disk(name)
 }
 
 // HasImages reports whether the settings promise a page image for the first change after every checkpoint.

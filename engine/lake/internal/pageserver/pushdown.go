@@ -34,6 +34,7 @@ type deltaCounter struct {
 	oldest, newest time.Duration // when those deltas arrived
 	askedIdle      time.Duration // the idle time at which the policy was last asked
 	building       bool          // an image is scheduled
+	isIndex        bool
 }
 
 // imageJob replaces a key's version at lsn with an image.
@@ -79,7 +80,7 @@ func (t *timeline) wantsImage(key layer.Key, chain config.PageChain) bool {
 
 	chain.ID, chain.Reads = key.Page(), t.pushdown.reads[key]
 	if !chain.IsRead && !chain.IsIdle {
-		chain.Record = wal.KindOf(t.record.Rmgr, t.record.Info)
+		chain.Record, chain.XID, chain.IsIndex = wal.KindOf(t.record.Rmgr, t.record.Info), t.record.XID, t.record.Rmgr == wal.RmgrBtree
 	}
 	if counter := t.pushdown.counters[key]; counter != nil && counter.deltas > 0 {
 		chain.Age, chain.Idle = t.shard.m.Now()-counter.oldest, t.shard.m.Now()-counter.newest
@@ -103,7 +104,7 @@ func (t *timeline) countVersion(key layer.Key, v layer.Version) {
 		return
 	}
 
-	counter.newest, counter.askedIdle = t.shard.m.Now(), 0
+	counter.newest, counter.askedIdle, counter.isIndex = t.shard.m.Now(), 0, t.record.Rmgr == wal.RmgrBtree
 	if counter.deltas == 0 {
 		counter.oldest = counter.newest
 	}
@@ -128,7 +129,7 @@ func (t *timeline) watchIdlePages() {
 				continue
 			}
 			counter.askedIdle = idle
-			if t.wantsImage(key, config.PageChain{IsIdle: true, Deltas: counter.deltas, Bytes: counter.bytes}) {
+			if t.wantsImage(key, config.PageChain{IsIdle: true, IsIndex: counter.isIndex, Deltas: counter.deltas, Bytes: counter.bytes}) {
 				t.scheduleImage(key, t.ingestedLSN)
 			}
 		}
@@ -182,7 +183,8 @@ func (t *timeline) countRead(key layer.Key, lsn wal.LSN, chain layer.Chain, p *p
 	}
 	t.pushdown.reads[key]++
 
-	wanted := t.wantsImage(key, config.PageChain{IsRead: true, Deltas: chain.Deltas(), Bytes: chain.DeltaBytes()})
+	isIndex := !key.Page().Rel.HasParts() && p.IsIndex()
+	wanted := t.wantsImage(key, config.PageChain{IsRead: true, IsIndex: isIndex, Deltas: chain.Deltas(), Bytes: chain.DeltaBytes()})
 	if !wanted || chain.Deltas() == 0 || !t.canStoreImage(lsn) {
 		return
 	}

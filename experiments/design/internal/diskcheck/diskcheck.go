@@ -83,7 +83,8 @@ type storageChecker struct {
 	*checks
 	storage  *local.Storage
 	server   string
-	tears    tearing
+	data     host.Disk
+	canTear  bool
 	sequence uint64 // orders changes and writes
 
 	hasAppended bool // until then, only redo has changed pages
@@ -118,7 +119,7 @@ type truncation struct {
 
 // Disks wraps the server's disks.
 func (s *storageChecker) Disks(server string, logs, data host.Disk) (host.Disk, host.Disk) {
-	s.server, s.tears = server, s.tearingOf(server, data)
+	s.server, s.data, s.canTear = server, data, canTear(s.env, server)
 
 	logState := &watch.Disk{NamesInCache: true, Writing: s.checkWALWrite, Removing: s.checkSegmentRemoval}
 	logState.Renaming = func(f *watch.File, _ string) { s.checkSegmentRemoval(f) }

@@ -15,31 +15,14 @@ import (
 	"tornpage/experiments/scenario/protection"
 )
 
-// tearing says what a crash can do to a server's page write.
-type tearing int
-
-const (
-	neverTorn tearing = iota
-	tornAndRestored
-	torn
-)
-
-func (c *checks) tearingOf(server string, data host.Disk) tearing {
-	disk := c.env.Settings.Disk
-	canTear := disk.TearUnit() < page.Size // all that is known of a network volume
-
-	if own, err := c.env.World.Disk(scenario.MachineOf(server), "data"); err == nil {
-		disk = own.Config()
-		canTear = disk.TearUnit() < page.Size || disk.KillTearsPages()
+// canTear reports whether a crash can tear a page write on a server's data disk.
+func canTear(env *scenario.Env, server string) bool {
+	own, err := env.World.Disk(scenario.MachineOf(server), "data")
+	if err != nil {
+		return env.Settings.Disk.TearUnit() < page.Size // all that is known of a network volume
 	}
-
-	switch {
-	case !canTear:
-		return neverTorn
-	case doublewrite.Protects(data):
-		return tornAndRestored
-	}
-	return torn
+	disk := own.Config()
+	return disk.TearUnit() < page.Size || disk.KillTearsPages()
 }
 
 func (s *storageChecker) checkDataWrite(f *watch.File, b []byte, offset int64) (durable func()) {
@@ -109,14 +92,14 @@ func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) 
 		return
 	}
 
-	if s.tears != neverTorn {
+	if s.canTear {
 		s.env.Unprotected(s.server, p)
 	}
 
 	// Under a policy, redo may start before a page's last change, although the file has it. Writing that version again
 	// tears nothing but hint bits. Redo's own writes are either such a version, or have an image that lies ahead.
 	repeatsVersion := !s.hasAppended || lsn == s.writtenLSN[id] && !control.Checksums
-	if s.tears == torn && !(repeatsVersion && s.env.Settings.Local.NewImagePolicy != nil) {
+	if s.canTear && !doublewrite.Protects(s.data, p) && !(repeatsVersion && s.env.Settings.Local.NewImagePolicy != nil) {
 		s.unprotected++
 	}
 }
@@ -126,13 +109,14 @@ func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) 
 func WatchPageWrites(env *scenario.Env, server string, data host.Disk, writing func(control *wal.Control, id page.ID, p *page.Page)) host.Disk {
 	var control *wal.Control
 	writtenLSN := map[page.ID]wal.LSN{}
-	canTear := (&checks{env: env}).tearingOf(server, data) == torn
+	tears := canTear(env, server)
 
 	state := &watch.Disk{Writing: func(f *watch.File, b []byte, offset int64) (durable func()) {
-		if rel, isRelation := relationOf(f.Name); isRelation && len(b) == page.Size && control != nil && canTear {
+		if rel, isRelation := relationOf(f.Name); isRelation && len(b) == page.Size && control != nil && tears {
 			id := page.ID{Rel: rel, Block: uint32(offset / page.Size)}
 			lsn := page.LSNOf(id, (*page.Page)(b))
-			if lsn != writtenLSN[id] || control.Checksums { // otherwise only hint bits can tear
+			matters := lsn != writtenLSN[id] || control.Checksums // otherwise only hint bits can tear
+			if matters && !doublewrite.Protects(data, (*page.Page)(b)) {
 				writing(control, id, (*page.Page)(b))
 			}
 			writtenLSN[id] = lsn

@@ -78,7 +78,7 @@ func (d *Disk) Attach(env *scenario.Env, m host.Machine, name string) host.Machi
 		}
 		return 0
 	}
-	return machineWithDisk{m, name, d.Wrap(m.Disk(name), losses)}
+	return scenario.WithDisk(m, name, d.Wrap(m.Disk(name), losses))
 }
 
 // Wrap is Attach for a disk. losses counts how often it has been replaced by an empty one.
@@ -87,19 +87,6 @@ func (d *Disk) Wrap(disk host.Disk, losses func() uint64) host.Disk {
 		f.unsynced, f.awaitName, f.failed = nil, nil, false
 	}
 	return trackedDisk{disk, d, losses}
-}
-
-type machineWithDisk struct {
-	host.Machine
-	name string
-	disk host.Disk
-}
-
-func (m machineWithDisk) Disk(name string) host.Disk {
-	if name == m.name {
-		return m.disk
-	}
-	return m.Machine.Disk(name)
 }
 
 func (d *Disk) tick() uint64 { d.clock++; return d.clock }
