@@ -7,6 +7,9 @@ const pollEvents = 1024
 // OnEvent trigger, polling does not affect how tasks share cores.
 func (w *World) SetPoll(f func()) { w.poll = f }
 
+// PollAgain makes Run call that function after the next event.
+func (w *World) PollAgain() { w.pollAt = 0 }
+
 func (w *World) pollIfDue() {
 	if w.poll != nil && w.log.N() >= w.pollAt {
 		w.pollAt = w.log.N() + pollEvents

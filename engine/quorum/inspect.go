@@ -99,3 +99,15 @@ func (w *Writer) Group(number uint32) (GroupStatus, bool) {
 	}
 	return status, true
 }
+
+// LaggingNode names a member that has not acknowledged its group's WAL up to lsn or is being filled, or returns "".
+func (w *Writer) LaggingNode(lsn wal.LSN) string {
+	for _, g := range w.groups {
+		for _, m := range g.all {
+			if p := &g.peers[m.Node]; p.now < min(lsn, g.pgcl) || !p.filled {
+				return w.cfg.Node.Nodes[m.Node]
+			}
+		}
+	}
+	return ""
+}

@@ -187,7 +187,7 @@ type Topology struct {
 	Cancel func(faults.Cancel) (endedWait bool)
 	// LaggingCopy optionally names a storage node that should have the WAL up to lsn and
 	// lacks it, or returns "". It is polled before the final power cut, which would
-	// revive a node that is stuck.
+	// revive a node that is stuck. A measured run calls it after most events, so it must be cheap.
 	LaggingCopy func(lsn wal.LSN) string
 	// Repairing optionally describes a repair or membership change that is under way or
 	// has just ended, or returns "". The check "quiet" polls it after the workload.

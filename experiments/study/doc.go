@@ -202,9 +202,9 @@
 //     data_write_bytes_per_txn.
 //
 // The main keys are txn_per_s, commit_p50_ms, commit_p99_ms, page_read_p50_ms,
-// page_read_p99_ms, wal_bytes_per_txn, network_bytes_per_txn, disk_bytes_per_txn,
-// disk_space_bytes and recovery_ms; metrics.go has the rest. A metric that a run cannot have, such as page-read
-// latency without a buffer pool miss, is left out.
+// page_read_p99_ms, wal_bytes_per_txn, network_bytes_per_txn, cross_zone_bytes_per_txn, disk_bytes_per_txn,
+// disk_space_bytes, catch_up_ms, longest_stall_ms and recovery_ms; metrics.go has the rest. A metric that a run
+// cannot have, such as page-read latency without a buffer pool miss, is left out.
 //
 // In the text tables, +438% [+130,+1,200] gives the bounds of an interval that is far from symmetric.
 //

@@ -68,3 +68,25 @@ func TestOutageOfAScaledDownServerIsWithheld(t *testing.T) {
 	r := runStudy(t, study.Study{Settings: settings, Faults: steps, Seeds: 1, Crashes: study.NoCrashes}, study.Options{})
 	require.Contains(t, r.Withheld[study.TxnP99], "less WAL to replay")
 }
+
+func TestChartOfReplication(t *testing.T) {
+	steps, err := study.ParseFaults("at 100ms for 100ms pause db2")
+	require.NoError(t, err)
+	const settings = "design=streaming workload=tpcb keys=200 rate=500 clients=4 pool.pages=512 wal.segment=1MiB warmup=50ms duration=400ms"
+
+	for _, axes := range [][]string{{"cross-zone", "longest stall"}, {"catch-up", "commit p99"}} {
+		r := runStudy(t, study.Study{Settings: study.Settings(settings), Factors: []study.Factor{study.Vary("standby.sync", "on", "off")},
+			Faults: steps, Axes: axes, Seeds: 1, Crashes: study.NoCrashes}, study.Options{})
+		synchronous, asynchronous := r.Arms[0].Metrics, r.Arms[1].Metrics
+		require.InDelta(t, 100, synchronous[study.LongestStall].Median, 10)
+		require.Less(t, asynchronous[study.LongestStall].Median, 50.0)
+		require.Equal(t, synchronous[study.NetworkBytes].Median, synchronous[study.CrossZoneBytes].Median, "each server has a zone of its own")
+
+		chart, err := r.TradeOffChart()
+		require.NoError(t, err)
+		for i, point := range chart.Points {
+			require.Equal(t, r.Arms[i].Verdict.Text, point.Note)
+			require.Equal(t, []int{1, 1}, []int{point.At[0].N, point.At[1].N}, axes)
+		}
+	}
+}

@@ -41,6 +41,10 @@ const (
 	Checkpoints  = figures.Checkpoints
 	NewOrders    = "new_order_per_min" // TPC-C only
 	LostCommits  = "lost_commits"      // by power cuts, with scenario.EpochCommits or asynchronous commits
+
+	CrossZoneBytes = figures.CrossZoneBytes
+	CatchUp        = "catch_up_ms" // until every copy is complete; see bench.Measurement
+	LongestStall   = figures.LongestStall
 )
 
 // Keys of the metrics that describe the window. The first two are means over the checkpoint
@@ -83,6 +87,11 @@ var (
 		{Key: "hot_read_us_p50", Name: "hot read p50", Unit: "µs"},
 		{Key: "hot_read_us_p99", Name: "hot read p99", Unit: "µs"},
 		{Key: "pushed_image_bytes_per_txn", Name: "images built", Unit: "bytes/txn"},
+	}
+	replicationMetrics = []Metric{
+		{Key: CrossZoneBytes, Name: "cross-zone", Unit: "bytes/txn"},
+		{Key: CatchUp, Name: "catch-up", Unit: "ms"},
+		{Key: LongestStall, Name: "longest stall", Unit: "ms"},
 	}
 	checkpointMetrics = []Metric{
 		{Key: CheckpointDistance, Name: "distance", Unit: "MiB of WAL"},
@@ -224,7 +233,7 @@ func standardMetrics(m *bench.Measurement) map[string]float64 {
 	seconds := m.Duration.Seconds()
 	values := map[string]float64{
 		Throughput: float64(m.Commits) / seconds, Aborts: float64(m.Aborts) / seconds, Errors: float64(m.Errors) / seconds,
-		Checkpoints: float64(m.Checkpoints), WindowSeconds: seconds, DiskSpace: float64(m.DiskSpace),
+		Checkpoints: float64(m.Checkpoints), WindowSeconds: seconds, DiskSpace: float64(m.DiskSpace), LongestStall: millis(m.LongestStall),
 	}
 	for _, cycle := range m.Cycles {
 		values[CheckpointDistance] += float64(cycle.WALBytes) / mebibyte / float64(len(m.Cycles))
@@ -233,7 +242,7 @@ func standardMetrics(m *bench.Measurement) map[string]float64 {
 	totals := map[string]uint64{
 		WALBytes: m.WALBytes, ImageBytes: m.ImageBytes, NetworkBytes: m.NetworkBytes, Messages: m.Messages, DiskBytes: m.DiskWriteBytes,
 		figures.WALRecords: m.WALRecords, figures.WriterBytes: m.WriterBytes, "client_bytes_per_txn": m.ClientBytes,
-		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs,
+		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs, CrossZoneBytes: m.CrossZoneBytes,
 	}
 	for name, n := range m.Counters {
 		if !isPolicyCounter(name) {
@@ -261,6 +270,9 @@ func standardMetrics(m *bench.Measurement) map[string]float64 {
 	}
 	if len(m.Rollbacks) > 0 {
 		values[LostCommits] = float64(m.Rollbacks.Commits())
+	}
+	if m.CaughtUp {
+		values[CatchUp] = millis(m.CatchUp)
 	}
 	if m.Recovered {
 		values[Recovery] = millis(m.Recovery)

@@ -24,7 +24,7 @@ func (a *Arm) isOverloaded() bool {
 // isUnbounded reports whether a metric of the arm is a latency that only the end of the window limits.
 func (a *Arm) isUnbounded(key string) bool {
 	isLatency := key == TxnP50 || key == TxnP99
-	return isLatency && a.isOverloaded() || (isLatency || strings.HasPrefix(key, "commit_")) && a.endsStalled()
+	return isLatency && a.isOverloaded() || (isLatency || key == LongestStall || strings.HasPrefix(key, "commit_")) && a.endsStalled()
 }
 
 // stallSentences name the arms whose averages hide that they stopped, or fall behind without limit.

@@ -42,6 +42,9 @@ func (r *Result) storageTables() (tables []compare.Table) {
 	if r.showsSteadiness() {
 		tables = append(tables, r.Table("Steadiness: throughput over a checkpoint cycle", steadinessMetrics...))
 	}
+	if r.has(CatchUp) || r.has(LongestStall) && len(r.study.Faults) > 0 {
+		tables = append(tables, r.Table("Replication and availability", r.measured(replicationMetrics)...))
+	}
 	if r.has(LagMax) {
 		tables = append(tables, r.Table("Replay lag", lagMetrics...))
 	}

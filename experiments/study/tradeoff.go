@@ -13,7 +13,7 @@ import (
 
 // axisMetrics are the built-in metrics that the trade-off chart can show.
 func axisMetrics() []Metric {
-	return slices.Concat(speedMetrics, costMetrics, []Metric{deviceWrites, dataWrites}, reconstructionMetrics, lagMetrics)
+	return slices.Concat(speedMetrics, costMetrics, []Metric{deviceWrites, dataWrites}, reconstructionMetrics, lagMetrics, replicationMetrics)
 }
 
 func findMetric(metrics []Metric, name string) (Metric, error) {

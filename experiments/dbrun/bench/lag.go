@@ -33,6 +33,8 @@ type timedCommit struct {
 
 // noteCommit is called when the writer acknowledges a commit.
 func (m *meter) noteCommit(lsn wal.LSN) {
+	m.copies.latest = lsn
+	m.timeCopies(true)
 	if len(m.Replicas) == 0 {
 		return
 	}
@@ -84,4 +86,35 @@ func (m *meter) unreceivedCommits() (most int) {
 		}
 	}
 	return most
+}
+
+// copyTimer follows one commit at a time until Topology.LaggingCopy finds it on every copy. It works within the
+// window, because a wait between the load and the final power cut would shorten recovery and hide lost commits.
+type copyTimer struct {
+	latest, timed wal.LSN // commits
+	since         time.Duration
+	isRunning     bool
+}
+
+// timeCopies updates CatchUp and CaughtUp. It is called for each commit, and after every event while a copy lags.
+func (m *meter) timeCopies(isCommit bool) {
+	t, now := &m.copies, m.World.Now()
+	if m.Topology.LaggingCopy == nil || !m.metrics.Active || now >= m.QuietAt { // at QuietAt, all faults end
+		return
+	}
+
+	if m.FaultsChangedAt > t.since {
+		m.CatchUp, t.timed, t.since, t.isRunning = 0, t.latest, now, true
+	} else if isCommit && !t.isRunning && now-t.since >= m.Window.Duration/seriesSteps {
+		t.timed, t.since, t.isRunning = t.latest, now, true
+	}
+
+	if t.isRunning && m.Topology.LaggingCopy(t.timed) != "" {
+		m.World.PollAgain()
+	} else if t.isRunning {
+		m.CatchUp, t.isRunning = max(m.CatchUp, now-t.since), false
+	}
+
+	// The window may end just after a commit. Only one that has waited far longer than all others leaves no figure.
+	m.CaughtUp = !t.isRunning || now-t.since <= 2*m.CatchUp
 }

@@ -41,6 +41,7 @@ type meter struct {
 	cycles   cycleTracker
 	settle   settleTracker
 	lag      lagTracker
+	copies   copyTimer
 	visible  visibleImages
 	interval *hdrhistogram.Histogram // transaction latency in the current step of the series
 	sizes    map[page.Rel]uint32     // blocks per relation, during a bulk load
@@ -113,6 +114,7 @@ func (m *meter) NewDriver() (scenario.Driver, error) {
 // Attach only checks the plan's faults. They are scheduled when the window opens.
 func (m *meter) Attach() ([]faults.Step, error) {
 	m.startSpilling()
+	m.World.SetPoll(m.poll)
 	m.watchCheckpoints()
 	m.TrackSessions()
 	if err := cmp.Or(m.Plan.Check(), faults.OnSim{World: m.World}.Names().Check(m.Plan)); err != nil {
@@ -133,6 +135,7 @@ func (m *meter) Report(r *run.Result, _ sim.Why) {
 // record counts a transaction that ends now.
 func (m *meter) record(kind string, outcome checkers.Outcome, latency time.Duration) {
 	m.cycles.transactions++
+	stall := m.World.Now() - max(m.cycles.completedAt, m.start)
 	if outcome == checkers.Committed {
 		m.cycles.completedAt = m.World.Now()
 	}
@@ -141,6 +144,7 @@ func (m *meter) record(kind string, outcome checkers.Outcome, latency time.Durat
 	case outcome == checkers.Committed:
 		m.Commits++
 		m.ByType[kind]++
+		m.LongestStall = max(m.LongestStall, stall)
 		scenario.Record(m.TransactionLatency, int64(latency))
 		scenario.Record(m.interval, int64(latency))
 	case outcome == checkers.Aborted:
@@ -270,6 +274,7 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	if !advance() {
 		return false
 	}
+	m.LongestStall = max(m.LongestStall, m.World.Now()-max(m.cycles.completedAt, m.start))
 	m.metrics.Active, m.ended = false, true
 	m.countSince(before)
 	m.countStorageWAL(log)
@@ -373,6 +378,7 @@ func (m *meter) failure() error {
 }
 
 func (m *meter) committed(latency time.Duration) {
+	m.timeCopies(true)
 	if m.metrics.Active {
 		scenario.Record(m.CommitLatency, int64(latency))
 	}

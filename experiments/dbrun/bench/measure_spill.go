@@ -30,15 +30,15 @@ func (m *meter) startSpilling() {
 	for _, d := range m.Disks() {
 		d.SpillTo(m.spill.Spill)
 	}
-	m.World.SetPoll(m.poll)
 }
 
-// poll stops the world once the run is cancelled or a real file has failed.
+// poll stops the world once the run is cancelled or a real file has failed. It also times the copies.
 func (m *meter) poll() {
+	m.timeCopies(false)
 	if m.Options.Context != nil {
 		m.PollContext()
 	}
-	if m.spill.Err() != nil {
+	if m.spill != nil && m.spill.Err() != nil {
 		m.World.Stop()
 	}
 	if m.loading != nil {

@@ -35,10 +35,10 @@ func (m *meter) totals() worldTotals {
 
 // countSince fills the measurement's network, disk and checkpoint counters.
 func (m *meter) countSince(before worldTotals) {
-	now, servers := m.totals(), map[string]bool{}
+	now, servers, zones := m.totals(), map[string]bool{}, map[string]string{}
 	m.Checkpoints, m.DiskWrites = now.checkpoints-before.checkpoints, map[string]uint64{}
 	for _, n := range m.Topology.Nodes {
-		servers[n.Name] = true
+		servers[n.Name], zones[n.Name] = true, n.Zone
 		for _, d := range n.Disks {
 			name := faults.DiskName{Machine: scenario.MachineOf(n.Name), Disk: d.Name}
 			s, old := now.disks[name], before.disks[name]
@@ -62,9 +62,11 @@ func (m *meter) countSince(before worldTotals) {
 		m.Traffic = append(m.Traffic, t)
 		m.NetworkBytes += t.Bytes
 		m.Messages += t.Messages
+		if from, to := zones[t.From], zones[t.To]; from != to && from != "store" && to != "store" { // an object store is regional
+			m.CrossZone, m.CrossZoneBytes = append(m.CrossZone, t), m.CrossZoneBytes+t.Bytes
+		}
 		if t.From == scenario.WriterName {
 			m.WriterBytes += t.Bytes
-			m.WriterMessages += t.Messages
 		}
 	}
 }

@@ -23,18 +23,22 @@ type Measurement struct {
 	CommitLatency      *hdrhistogram.Histogram // at the writer, from the commit record to its acknowledgement
 	PageReadLatency    *hdrhistogram.Histogram // of the writer's buffer pool misses
 
+	LongestStall time.Duration // in which no transaction completed
+	// CatchUp is the longest time until every copy had a commit. It covers only the time after the last start or end
+	// of a fault. CaughtUp is false if the design has no Topology.LaggingCopy, or a copy stayed behind.
+	CatchUp  time.Duration
+	CaughtUp bool
+
 	WALBytes, WALRecords uint64 // sum of record lengths, and their number
 	ImageBytes, Images   uint64 // full-page images within them
 	StorageWALBytes      uint64 // the part of WALBytes that storage logged by itself, without compute
 	// WALDiffers says why PostgreSQL would write another volume of WAL, and is empty if it would not.
 	// The reasons are sorted and distinct, and each reads well after "because".
 	WALDiffers []string
-	// NetworkBytes and Messages count traffic between servers, WriterBytes and
-	// WriterMessages the part that writers sent, and ClientBytes traffic to and
-	// from clients.
-	NetworkBytes, Messages      uint64
-	WriterBytes, WriterMessages uint64
-	ClientBytes                 uint64
+	// NetworkBytes and Messages count traffic between servers. WriterBytes is the part that writers sent, and
+	// CrossZoneBytes the part between zones. ClientBytes counts traffic to and from clients.
+	NetworkBytes, Messages                   uint64
+	WriterBytes, CrossZoneBytes, ClientBytes uint64
 	// Disk counters are of file system calls, summed over all servers.
 	DiskReadBytes, DiskWriteBytes, DiskSyncs uint64
 	Checkpoints                              uint64 // completed
@@ -43,6 +47,7 @@ type Measurement struct {
 	DataBytes uint64 // of tables and indexes after the bulk load
 
 	Traffic    []sim.Traffic     // between servers, by sender and receiver
+	CrossZone  []sim.Traffic     // the part of it between zones, without that of object stores
 	DiskWrites map[string]uint64 // DiskWriteBytes by server
 
 	// Recovery is the time from the power cut at the end of the window until a

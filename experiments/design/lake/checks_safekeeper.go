@@ -42,9 +42,12 @@ func (c *checker) safekeeperRestarted(s config.SafekeeperState) {
 
 // laggingSafekeeper implements Topology.LaggingCopy for the main timeline.
 func (c *checker) laggingSafekeeper(lsn wal.LSN) string {
-	reached := c.log(lake.Main).safekeepers
-	behind := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), func(node string) bool { return reached[node] >= lsn })
-	if len(c.cfg.Safekeepers)-len(behind) >= len(zones) {
+	return laggingMember(&c.cfg, c.log(lake.Main).safekeepers, lsn)
+}
+
+func laggingMember(cfg *lake.Config, reached map[string]wal.LSN, lsn wal.LSN) string {
+	behind := slices.DeleteFunc(slices.Clone(cfg.Safekeepers), func(node string) bool { return reached[node] >= lsn })
+	if len(cfg.Safekeepers)-len(behind) >= len(zones) {
 		return ""
 	}
 	return fmt.Sprintf("a member among the safekeepers %v", behind)

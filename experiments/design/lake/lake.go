@@ -158,6 +158,11 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 		d.prober = &prober{metrics: env.Metrics, every: d.probeEvery}
 		t.Nodes = append(t.Nodes, env.ComputeNode("probe", "a", d.bootProber))
 	}
+	if env.Mode == scenario.Measured {
+		flushed := map[string]wal.LSN{} // there is only the main timeline
+		d.cfg.Events.SafekeeperReplied = func(s config.SafekeeperState) { flushed[s.Node] = s.FlushLSN }
+		t.LaggingCopy = func(lsn wal.LSN) string { return laggingMember(&d.cfg, flushed, lsn) }
+	}
 	bootBranchHost := idle
 	if d.check != nil {
 		b := newBrancher(d)

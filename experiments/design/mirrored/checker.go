@@ -36,7 +36,7 @@ type zoneChecker struct {
 }
 
 func newZoneChecker(env *scenario.Env) *zoneChecker {
-	if env.Mode&(scenario.Checked|scenario.Long) == 0 {
+	if env.Mode&(scenario.Checked|scenario.Long|scenario.Measured) == 0 {
 		return nil
 	}
 	return &zoneChecker{First: violation.NewFirst(env, zonesCheck.Name, "sync"), env: env, staleUntil: -1, durable: map[string]volume.Position{}}

@@ -7,6 +7,7 @@ import (
 	"tornpage/engine/cluster"
 	"tornpage/engine/host"
 	"tornpage/engine/ndb"
+	"tornpage/engine/wal"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -77,6 +78,9 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	if env.Mode != scenario.Served {
 		o := newObserver(env, &d.cfg)
 		d.cfg.Events, t.Verdicts, d.check = o.events(), o.verdicts, o.check
+		if env.Mode == scenario.Measured && d.cfg.Replicas > 1 {
+			t.LaggingCopy = func(wal.LSN) string { return o.lagging } // active nodes have every commit
+		}
 	}
 	return t, nil
 }

@@ -28,6 +28,7 @@ type observer struct {
 
 	view    ndb.ViewID
 	members ndb.NodeSet
+	lagging string // a node that should have complete replicas, and is not active
 	saved   ndb.Epoch
 	unsaved map[ndb.Epoch]epochCommits
 	isLate  bool // a global checkpoint is overdue
@@ -135,7 +136,7 @@ func (o *observer) activated(view ndb.View, restored ndb.Epoch) {
 	for id := range (o.members &^ view.Members()).All {
 		o.env.Recorder.Narrative.Acted(o.cfg.DataNodes[id], "got excluded from the cluster: the other data nodes had lost contact with it")
 	}
-	o.members = view.Members()
+	o.members, o.lagging = view.Members(), ""
 
 	// A real process cannot tell whether another one served before it.
 	if view.ID.Generation() > max(o.view.Generation(), 1) && (o.view != 0 || o.env.Mode == scenario.Real) {
@@ -149,6 +150,9 @@ func (o *observer) activated(view ndb.View, restored ndb.Epoch) {
 	o.view = max(o.view, view.ID)
 	for i, name := range o.cfg.DataNodes {
 		o.env.Gauge(name, Member, int64(view.Active>>i&1))
+		if i < int(view.Groups)*o.cfg.Replicas && !view.Active.Has(ndb.NodeID(i)) {
+			o.lagging = name
+		}
 	}
 	if o.check != nil {
 		o.check.activated(view)

@@ -98,6 +98,9 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 		Follower: c.newFollower,
 		Serve:    c.members.Serve,
 		Opened: func(e *compute.Engine) {
+			if c.env.Mode == scenario.Measured {
+				c.writer = writer.writer
+			}
 			if writer.Opened(e); c.settings.quorum.Rebuild > 0 {
 				writer.writer.OnStop(e.Stop)
 			}

@@ -14,6 +14,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/hotlog"
+	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -145,6 +146,8 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		if len(cfg.Nodes) > scheme.Size() {
 			t.Repairing = v.repairing
 		}
+	} else if env.Mode == scenario.Measured {
+		t.LaggingCopy = func(lsn wal.LSN) string { return v.writer.LaggingNode(lsn) }
 	}
 	t.WAL = scenario.SyncedOn(smallestWriteQuorum(scheme), hotlogDisk)
 	t.WAL.Decode = hotlog.AppendBodies

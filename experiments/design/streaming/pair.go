@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/engine/standby"
+	"tornpage/engine/wal"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
@@ -194,6 +195,14 @@ func (p *pair) requiredCopies(appended time.Duration) int {
 		return 1
 	}
 	return 1 + p.cfg.Synchronous
+}
+
+// laggingStandby implements Topology.LaggingCopy.
+func (p *pair) laggingStandby(lsn wal.LSN) string {
+	if p.followerBoot == 0 || p.follower.Received() < lsn {
+		return peerOf(p.writer)
+	}
+	return ""
 }
 
 // trackBaseBackup notes when a base backup is complete. That is so once its control file has

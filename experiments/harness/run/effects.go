@@ -41,6 +41,7 @@ func (x *Run) Inject(p faults.Plan) error {
 	c := &effectCounter{world: x.World, steps: p.Steps, effects: make([]StepEffect, len(p.Steps)), clients: make([]narrative.Clients, len(p.Steps)), open: map[int]uint64{}}
 	inj.OnStart = func(step int) {
 		c.start(step)
+		x.FaultsChangedAt = x.World.Now()
 		if x.clientState != nil {
 			c.clients[step] = x.clientState()
 		}
@@ -49,6 +50,7 @@ func (x *Run) Inject(p faults.Plan) error {
 	}
 	inj.OnEnd = func(step int) {
 		c.end(step)
+		x.FaultsChangedAt = x.World.Now()
 		x.record.StepEnds(step, p.Steps[step].Action)
 		x.service.faultsChanged()
 	}

@@ -36,10 +36,11 @@ type Run struct {
 	Health  *faults.Health
 	Clients []*Client
 
-	QuietAt     time.Duration // when the faults end
-	Forked      *setting.Fork // nil until the run has passed its fork.event
-	Audited     bool          // the final audit has finished
-	Interrupted bool          // Options.Context has stopped the world
+	QuietAt         time.Duration // when the faults end
+	FaultsChangedAt time.Duration // when a step of the plan last began or ended
+	Forked          *setting.Fork // nil until the run has passed its fork.event
+	Audited         bool          // the final audit has finished
+	Interrupted     bool          // Options.Context has stopped the world
 
 	inj      *faults.Injector
 	effects  *effectCounter

@@ -19,6 +19,8 @@ const (
 	WALRecords         = "wal_records_per_txn"
 	ImageBytes         = "image_bytes_per_txn"
 	NetworkBytes       = "network_bytes_per_txn"
+	CrossZoneBytes     = "cross_zone_bytes_per_txn"
+	LongestStall       = "longest_stall_ms"
 	WriterBytes        = "writer_bytes_per_txn"
 	DiskBytes          = "disk_bytes_per_txn"
 	DeviceBytes        = "device_bytes_per_txn"

@@ -44,6 +44,9 @@ func Copies(m *bench.Measurement) map[string]float64 {
 			count(link.Bytes, WriterBytes)
 		}
 	}
+	for _, link := range m.CrossZone {
+		count(link.Bytes, CrossZoneBytes)
+	}
 	return copies
 }
 

@@ -23,7 +23,9 @@ const GrowthInput = "how far the tables grow between vacuums"
 const LeastMove = 0.25
 
 // WALCarriers returns the keys of the metrics that include the WAL.
-func WALCarriers() []string { return []string{NetworkBytes, WriterBytes, DiskBytes, DeviceBytes} }
+func WALCarriers() []string {
+	return []string{NetworkBytes, CrossZoneBytes, WriterBytes, DiskBytes, DeviceBytes}
+}
 
 // Arm is the points of one run, with all seeds.
 type Arm struct {
@@ -49,7 +51,7 @@ func Withheld(arms []Arm) map[string]string {
 			WALBytes, ImageBytes, WALRecords, Recovery, DiskSpace, CheckpointDistance, CommitP50, CommitP99, TxnP50, TxnP99)...)
 		withhold(reason, func(a Arm, _ Point) bool { return a.Bottleneck != estimate.CPU && a.Bottleneck != estimate.Offered }, Throughput)
 	}
-	withhold(ShortOutage, hasShortOutage, TxnP50, TxnP99)
+	withhold(ShortOutage, hasShortOutage, TxnP50, TxnP99, LongestStall)
 	withhold(PartialCycle, func(a Arm, _ Point) bool { return a.Extrapolated }, Recovery, DiskSpace)
 	withhold("it depends on "+GrowthInput, hasUncertainImages, ImageBytes)
 	for _, key := range WALCarriers() {
