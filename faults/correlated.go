@@ -117,6 +117,12 @@ func (g *generator) drawEpisodes() time.Duration {
 	g.timed = g.Chance(1, 4)
 	byMark := oneOf[uint64](g, 0, 0, 1, 2, 4) // of 4 episodes
 	mark, focused := g.drawMark(), g.Chance(1, 2)
+
+	// Quorums that can miss each other rarely do so, unless the faults aim at it, one episode after the other.
+	if i := slices.IndexFunc(g.groups, func(r Role) bool { return r.CanMissWrites }); i >= 0 && g.Chance(2, 3) {
+		g.groups, kinds, g.timed, byMark = g.groups[i:i+1], []func(){g.starveThenCrash}, true, 0
+	}
+
 	now := 4 * g.latency
 	for i := uint64(0); i < count && len(g.plan.Steps) < maxCorrelatedSteps && now < 2*maxFaultTime; i++ {
 		now += g.upTo(2 * g.busy / time.Duration(count+1))

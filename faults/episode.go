@@ -147,9 +147,23 @@ func (g *generator) split() (some, others []string) {
 	}
 	n := 1 + int(g.N(uint64(len(hosts)-1)))
 	if group.WriteQuorum > 0 && g.Chance(7, 8) {
-		n = max(1, len(hosts)-group.WriteQuorum+int(g.N(2)))
+		var quorum int
+		hosts, quorum = g.quorumLast(group, hosts)
+		n = max(1, len(hosts)-quorum)
+		if !group.CanMissWrites { // or else the rest can already be a read quorum
+			n = max(1, len(hosts)-quorum+int(g.N(2)))
+		}
 	}
 	return hosts[:n], hosts[n:]
+}
+
+// quorumLast orders a role's hosts so that the last ones are a write quorum, and returns how many those are.
+func (g *generator) quorumLast(r Role, hosts []string) (ordered []string, quorum int) {
+	if len(r.WriteQuorums) == 0 {
+		return hosts, r.WriteQuorum
+	}
+	others := except(hosts, oneOf(g, r.WriteQuorums...)...)
+	return slices.Concat(others, except(hosts, others...)), len(hosts) - len(others)
 }
 
 // starveThenCrash keeps writes from some members of a group, then crashes the
@@ -241,6 +255,9 @@ func (g *generator) degrade() time.Duration {
 	hosts := []string{oneOf(g, g.dispensable()...)}
 	if r := g.roleOf(hosts[0]); g.redundant(hosts[0]) && g.Chance(3, 4) {
 		hosts = g.shuffled(r.Hosts)[r.WriteQuorum:]
+		if len(r.WriteQuorums) > 0 {
+			hosts = except(r.Hosts, oneOf(g, r.WriteQuorums...)...)
+		}
 	}
 	end := g.busy + silenceTime + g.outage()
 	for _, h := range hosts {

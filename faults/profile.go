@@ -49,6 +49,10 @@ type Role struct {
 	// WriteQuorum is how many of the hosts must store a write; 0 if they do not
 	// form a quorum.
 	WriteQuorum int
+	// WriteQuorums optionally lists the smallest sets of hosts that can store a write, if not any so many can.
+	WriteQuorums [][]string
+	// CanMissWrites says that a recovery may hear from none of a write quorum. Most plans then aim at that.
+	CanMissWrites bool
 	// Proxy says that clients reach the leader through these hosts. An isolated
 	// leader keeps some of them, as it keeps its clients.
 	Proxy bool

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/lake/internal/throttle"
 	"tornpage/engine/local/lsnwait"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/wal"
 )
 
@@ -36,7 +37,8 @@ type Writer struct {
 	walRate   *throttle.Limiter
 	insertion *host.Latch
 	prevLSN   wal.LSN // start of the last record
-	flushing  bool    // the flush timer is running
+	batcher   policy.Batcher
+	flushing  bool // the flush timer is running
 	relations map[page.Rel]relationChange
 
 	lag        []shardLag
@@ -70,6 +72,7 @@ func NewWriter(m host.Machine, cfg Config, timeline TimelineID) *Writer {
 	})
 	w.gate = lsnwait.NewGate(m, w.cfg.MaxUncommitted, func() uint64 { return uint64(w.proposer.End() - w.Durable()) })
 	w.gate.OnHeld(w.flush)
+	w.batcher = policy.Batcher{Machine: m, Delay: commitDelay(m, cfg), Wake: w.reconsiderFlush}
 	w.walRate = throttle.New(m, w.cfg.WALRate, w.cfg.WALBurst)
 	return w
 }
@@ -180,7 +183,33 @@ func (w *Writer) logDurably(m *wal.MTR) error {
 	return w.WaitDurable(end)
 }
 
-func (w *Writer) flush() { w.proposer.Flush(w.proposer.End()) }
+// commitDelay returns the policy for group commit. By default, WAL leaves as soon as a commit waits for it.
+func commitDelay(m host.Machine, cfg Config) func(policy.Batch) time.Duration {
+	policies := policy.Set{CommitDelay: func(policy.Batch) time.Duration { return 0 }}
+	if cfg.NewPolicies != nil {
+		policies = cfg.NewPolicies(m).Or(policies)
+	}
+	return policies.CommitDelay
+}
+
+func (w *Writer) flush() {
+	if w.proposer.Unflushed() > 0 {
+		w.batcher.Sent(w.proposer.End())
+		w.proposer.Flush(w.proposer.End())
+	}
+}
+
+func (w *Writer) flushIfDue() {
+	if bytes := w.proposer.Unflushed(); bytes > 0 && w.batcher.IsDue(bytes) {
+		w.flush()
+	}
+}
+
+func (w *Writer) reconsiderFlush() {
+	if w.batcher.IsWaiting() {
+		w.flushIfDue()
+	}
+}
 
 func (w *Writer) scheduleFlush() {
 	if w.proposer.Unflushed() >= flushBytes || w.gate.Waiting() > 0 {
@@ -189,7 +218,7 @@ func (w *Writer) scheduleFlush() {
 		w.flushing = true
 		w.m.After(flushDelay, func() {
 			w.flushing = false
-			w.flush()
+			w.flushIfDue()
 		})
 	}
 }
@@ -199,6 +228,8 @@ func (w *Writer) committed(lsn wal.LSN) {
 	w.gate.Flush()
 	w.gate.Open()
 	w.watchPageservers()
+	w.batcher.Acknowledged(lsn)
+	w.reconsiderFlush()
 }
 
 // Durable returns the commit LSN.
@@ -206,7 +237,10 @@ func (w *Writer) Durable() wal.LSN { return w.durable.LSN() }
 
 // WaitDurable blocks until a quorum of safekeepers has synced the WAL up to lsn.
 func (w *Writer) WaitDurable(lsn wal.LSN) error {
-	w.proposer.Flush(lsn)
+	if lsn > w.proposer.End()-wal.LSN(w.proposer.Unflushed()) {
+		w.batcher.AddCommit()
+		w.flushIfDue()
+	}
 	return w.durable.Wait(lsn)
 }
 

@@ -13,11 +13,9 @@ import (
 // Config is every size, name and interval of the storage, for all of its
 // processes. A zero means the default named at the field.
 type Config struct {
-	// Node is the storage nodes' configuration, with their names. Node i lies in
-	// the zone that comes i-th, the zones taken in turn.
+	// Node is the storage nodes' configuration, with their names and everybody's policies.
+	// The nodes take the zones of the scheme in turn.
 	Node node.Config
-	// Zones is how many zones the nodes lie in. Default 3.
-	Zones int
 	// Spares is how many nodes, the last ones, get no segment at first.
 	Spares int
 	// Scheme is the quorum. Default member.FourOfSix. Unless it is Repairable, no member is
@@ -44,9 +42,9 @@ type Config struct {
 	// Synced, if set, is told by the writer of each new durable point before
 	// anybody else is. It must not block.
 	Synced func(wal.LSN)
-	// Pipeline is how many messages of a group may be on their way to a write
-	// quorum before commits gather for the next one. Default 4.
-	Pipeline int
+	// Observe, if set, is called as a writer is made. It may change that writer's
+	// configuration, and returns the machine through which the writer acts.
+	Observe func(host.Machine, *Writer, *Config) host.Machine
 	// Beat is how often the writer looks for segments that lack something, and
 	// tells them how far the volume is. Default 10 ms.
 	Beat time.Duration
@@ -86,8 +84,8 @@ const fullBatch = maxBatch / 2
 
 func (c Config) withDefaults() Config {
 	c.Node = c.Node.WithDefaults()
-	if c.Zones <= 0 {
-		c.Zones = 3
+	if c.Scheme.Size() == 0 {
+		c.Scheme = member.FourOfSix
 	}
 	if c.Extent.Extent == 0 {
 		c.Extent.Extent = 128 // 1 MiB
@@ -101,9 +99,6 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Unacknowledged <= 0 {
 		c.Unacknowledged = 1 << 20
-	}
-	if c.Pipeline <= 0 {
-		c.Pipeline = 4
 	}
 	if c.Beat <= 0 {
 		c.Beat = 10 * time.Millisecond
@@ -126,15 +121,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// first is the membership that a group begins with: nodes of all zones in turn,
-// and of each zone other nodes from group to group.
+// first is the membership that a group begins with.
 func (c *Config) first(group uint32) (member.Group, error) {
-	nodes := len(c.Node.Nodes) - c.Spares
-	per := max(1, nodes/c.Zones)
-	list := make([]member.Member, c.Scheme.Size())
-	for i := range list {
-		at := i%c.Zones + c.Zones*((int(group)+i/c.Zones)%per)
-		list[i] = member.Member{Node: member.Node(at), Tail: c.Scheme == member.FullAndTail && i >= c.Zones}
-	}
-	return member.New(c.Scheme, list)
+	return member.New(c.Scheme, c.Scheme.FirstMembers(int(group), len(c.Node.Nodes)-c.Spares))
 }

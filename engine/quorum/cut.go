@@ -8,7 +8,6 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/host"
-	"tornpage/engine/invariant"
 	"tornpage/engine/quorum/extent"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/node"
@@ -59,6 +58,10 @@ func (w *Writer) cut(v *volume) (end wal.LSN, next uint32, err error) {
 		g.need = g.tail
 		g.pgcl = g.tail
 		for _, e := range union[i] {
+			if e.End() <= end && e.Prev() != g.tail { // rule V3
+				return 0, 0, fmt.Errorf("%w: in group %d the entry at %v follows %v, but the last one that survives ends at %v",
+					node.ErrDiverged, g.number, e.LSN(), e.Prev(), g.tail)
+			}
 			if e.End() <= end {
 				w.again(g, e)
 				next = max(next, node.Horizon(e, &rec))
@@ -248,9 +251,6 @@ func (w *Writer) gotFound(from host.Addr, m *wire.Message) {
 // again takes an entry of an older writer into the log that is on its way: what
 // has no write quorum gets one before it is shown.
 func (w *Writer) again(g *group, e wire.Entry) {
-	if e.Prev() != g.tail {
-		invariant.Broken("V3", "group %d: the entry at %v follows %v, but the last one that survives ends at %v", g.number, e.LSN(), e.Prev(), g.tail)
-	}
 	var refs []wire.Ref
 	for i := range e.Refs() {
 		refs = append(refs, e.Ref(i))

@@ -126,7 +126,7 @@
 //     replacements, and so does a write until they are filled: see package member.
 //   - Errata: pages are evicted when their LSN is at most VDL (SIGMOD 2017 prints the
 //     reverse), and replicas apply what is at or below VDL (SIGMOD 2018: above).
-//   - Sending has no timer, as there. Sending again has one, and so have signs of life:
+//   - By default, sending has no timer, as there. Sending again has one, and so have signs of life:
 //     without them an idle volume would not notice that its copies disappear.
 //   - A writer that is up replaces failed segments itself. The papers require a write quorum
 //     for every change of members, and do not say how three copies authorize one: V12 to V14
@@ -153,7 +153,7 @@
 //     than PostgreSQL's oldest-XID test. Feedback reports an LSN, because a replica does not
 //     know transactions that have logged nothing.
 //
-// Reading route: testdata/writing, config.go, writer.go (Append, ReadPage), send.go
+// Reading route: testdata/writing, config.go, policies.go, writer.go (Append, ReadPage), send.go
 // and group.go (from entry to VDL), open.go and cut.go (taking over), repair.go
 // (members), read.go; probe.go, monitor.go, rebuild.go and placement.go (the storage monitor);
 // stream.go and follower.go (replicas); restore.go, past.go, window.go;

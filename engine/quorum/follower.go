@@ -70,7 +70,7 @@ func NewFollower(m host.Machine, cfg Config) *Follower {
 			f.reads.answered(from, in)
 		}
 	})
-	f.reads = newReader(m, &f.cfg, f.port, nodes)
+	f.reads = newReader(m, &f.cfg, cfg.policies(m), f.port, nodes)
 	f.reads.lastID = firstQuestion(m, cfg.Turn)
 	return f
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
@@ -28,12 +29,13 @@ type group struct {
 	installed bool // a write quorum has this writer's history
 	ready     bool // and group 0 knows of the group: entries may be sent
 
-	tail  wal.LSN   // the last entry's end
-	sent  wal.LSN   // what has left for the first time
-	away  []wal.LSN // the ends of messages that no write quorum has yet
-	waits int       // bytes that have not left
-	pgcl  wal.LSN   // what a write quorum has
-	need  wal.LSN   // the last entry's end at or below VDL
+	// Invariant: need <= pgcl <= sent <= tail.
+	tail        wal.LSN // the end of the last entry
+	sent        wal.LSN // the end of the entries that have been sent at least once
+	pgcl        wal.LSN // the protection group complete LSN: a write quorum has every entry up to here
+	need        wal.LSN // the end of the last entry at or below VDL
+	unsentBytes int     // of the entries above sent
+	batcher     policy.Batcher
 
 	// Entries above VDL, encoded, for sending again.
 	kept  []byte
@@ -74,6 +76,7 @@ type peer struct {
 func (w *Writer) newGroup(number uint32, members member.Group) *group {
 	g := &group{number: number, members: members, config: members.Encode(nil), peers: make([]peer, len(w.nodes))}
 	g.sclOf = func(n member.Node) wal.LSN { return g.peers[n].scl }
+	g.batcher = policy.Batcher{Machine: w.m, Delay: w.policies.CommitDelay, Wake: w.unsent.Signal}
 	g.counted = g.counting()
 	w.address(g)
 	return g
@@ -93,7 +96,7 @@ func (g *group) put(lsn wal.LSN, refs []wire.Ref, record []byte, seq uint64) {
 	g.kept = wire.AppendEntry(g.kept, lsn, g.tail, refs, record)
 	g.tail = lsn + wire.Space(len(record))
 	g.index = append(g.index, place{end: g.tail, off: g.base() + len(g.kept) - from, seq: seq})
-	g.waits += len(g.kept) - from
+	g.unsentBytes += len(g.kept) - from
 }
 
 // landed takes in what a write quorum has, and reports whether there is room for
@@ -102,14 +105,9 @@ func (g *group) landed() bool {
 	if g.pgcl > g.sent { // an older writer had sent it
 		g.sent = g.pgcl
 		_, from := g.offsets(g.after(g.sent))
-		g.waits = g.base() - from
+		g.unsentBytes = g.base() - from
 	}
-	n := 0
-	for n < len(g.away) && g.away[n] <= g.pgcl {
-		n++
-	}
-	g.away = slices.Delete(g.away, 0, n)
-	return n > 0 && g.sent < g.tail
+	return g.batcher.Acknowledged(g.pgcl) && g.sent < g.tail
 }
 
 // base is where the last kept entry ends.

@@ -26,7 +26,7 @@ type Inspector struct {
 func NewInspector(m host.Machine, w *Writer) *Inspector {
 	i := &Inspector{w: w}
 	port := wire.NewPort(m, w.cfg.Node.Port, func(from host.Addr, in *wire.Message) { i.reads.answered(from, in) })
-	i.reads = newReader(m, &w.cfg, port, w.nodes)
+	i.reads = newReader(m, &w.cfg, w.cfg.defaultPolicies(), port, w.nodes)
 	return i
 }
 

@@ -99,7 +99,7 @@ func newLab(tb tester, seed uint64, nodes int, cfg quorum.Config, disk simdisk.C
 		add(cfg.Node.Register.Server, "app", func(m host.Machine) { objects.Run(m, cfg.Node.Register) }, sim.Disk{Name: "objects"})
 		for _, name := range []string{"monitor", "monitor2"} {
 			add(name, "app", func(m host.Machine) {
-				monitor := quorum.Monitor{Config: l.cfg, NewWriter: quorum.NewWriter, Report: func(e quorum.RebuildEvent) { l.reports = append(l.reports, e) }}
+				monitor := quorum.Monitor{Config: l.cfg, Report: func(e quorum.RebuildEvent) { l.reports = append(l.reports, e) }}
 				monitor.Run(m)
 			})
 		}

@@ -18,9 +18,8 @@ import (
 //
 // The caller sets all exported fields and calls Run.
 type Monitor struct {
-	Config    Config                             // with Rebuild and Node.Register
-	NewWriter func(host.Machine, Config) *Writer // the function of that name, or a wrapper with checks
-	Report    func(RebuildEvent)                 // must not block
+	Config Config             // with Rebuild and Node.Register
+	Report func(RebuildEvent) // must not block
 
 	patience time.Duration // how long an attempt may go on while no node stores anything
 	backoff  time.Duration // how much longer than usual the register must stay unchanged before an attempt
@@ -60,12 +59,13 @@ func (mon *Monitor) Run(m host.Machine) {
 
 	// By the time a monitor acts, the failed members have been silent for long enough.
 	cfg.Idle, cfg.Suspect = cfg.probeInterval(), min(cfg.Suspect, cfg.Rebuild)
+	cfg.Node.NewPolicies = nil
 
 	// Each attempt builds on what the earlier ones have learned: how slow the register is, and which spares fail.
 	store, failedFills := register.NewClient(m, cfg.Node.Register), make([]int, len(cfg.Node.Nodes))
 
 	for ; ; cfg.Turn++ {
-		w := mon.NewWriter(m, cfg)
+		w := NewWriter(m, cfg)
 		w.register, w.failedFills = store, failedFills
 		failedBefore, patience := countFailed(failedFills), mon.patience
 		w.keepProbing()
@@ -153,9 +153,12 @@ func (mon *Monitor) watch(w *Writer) error {
 
 // isReplaceable reports whether a group has a change to finish, or a failed member and a spare for it.
 func (w *Writer) isReplaceable(members *member.Group) bool {
-	_, hasSpare := w.liveSpare(members, 0)
-	hasFailed := slices.ContainsFunc(members.Sets[0], func(m member.Member) bool { return !w.mayBeUp(m.Node) })
-	return len(members.Sets) > 1 || hasFailed && hasSpare
+	for slot, m := range members.Sets[0] {
+		if _, hasSpare := w.liveSpare(members, slot); hasSpare && !w.mayBeUp(m.Node) {
+			return true
+		}
+	}
+	return len(members.Sets) > 1
 }
 
 // findObstacle returns why a takeover could not repair the volume now, or the zero value.

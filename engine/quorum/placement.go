@@ -8,19 +8,17 @@ import (
 )
 
 // This file chooses nodes on a volume with a storage monitor, where a zone may be gone
-// for good. The member in slot i of a group belongs in zone i modulo Config.Zones.
-
-func (c *Config) isHome(n member.Node, slot int) bool { return int(n)%c.Zones == slot%c.Zones }
+// for good. Each slot of a group has a home zone, which the scheme names.
 
 // pickSpare returns a usable node for a slot that is not among members: one of the slot's
-// zone, or else of the zone with the fewest members. turn rotates among equal choices.
+// zone, or else, if the scheme allows it, of the zone with the fewest members. turn rotates among equal choices.
 func (c *Config) pickSpare(members []member.Member, slot, turn int, usable func(member.Node) bool) (best member.Node, ok bool) {
 	crowding := func(n member.Node) (count int) {
-		if c.isHome(n, slot) {
+		if c.Scheme.IsHome(n, slot) {
 			return -1
 		}
 		for _, m := range members {
-			if int(m.Node)%c.Zones == int(n)%c.Zones {
+			if c.Scheme.ZoneOf(m.Node) == c.Scheme.ZoneOf(n) {
 				count++
 			}
 		}
@@ -30,7 +28,8 @@ func (c *Config) pickSpare(members []member.Member, slot, turn int, usable func(
 	for i := range c.Node.Nodes {
 		n := member.Node((i + turn) % len(c.Node.Nodes))
 		isMember := slices.ContainsFunc(members, func(m member.Member) bool { return m.Node == n })
-		if !isMember && usable(n) && (!ok || crowding(n) < crowding(best)) {
+		fits := c.Scheme.IsHome(n, slot) || !c.Scheme.IsZoneAware()
+		if !isMember && fits && usable(n) && (!ok || crowding(n) < crowding(best)) {
 			best, ok = n, true
 		}
 	}
@@ -90,16 +89,16 @@ func (w *Writer) replacementFor(g *group, old member.Member) (member.Node, bool)
 	slot := slices.Index(g.members.Sets[0], old)
 	spare, ok := w.liveSpare(&g.members, slot)
 	isBrief := w.open && w.m.Now()-g.peers[old.Node].heard < w.cfg.Rebuild
-	return spare, ok && (w.cfg.isHome(spare, slot) || !isBrief)
+	return spare, ok && (w.cfg.Scheme.IsHome(spare, slot) || !isBrief)
 }
 
 // moveHome begins to move one segment back to its zone, if that has a spare again.
 func (w *Writer) moveHome(g *group) {
 	for slot, m := range g.members.Sets[0] {
-		if w.cfg.isHome(m.Node, slot) {
+		if w.cfg.Scheme.IsHome(m.Node, slot) {
 			continue
 		}
-		if spare, ok := w.liveSpare(&g.members, slot); ok && w.cfg.isHome(spare, slot) && g.members.Write(w.isUp) {
+		if spare, ok := w.liveSpare(&g.members, slot); ok && w.cfg.Scheme.IsHome(spare, slot) && g.members.Write(w.isUp) {
 			w.m.Mark("rebuild.moving-home")
 			w.replace(g, m, spare)
 			g.peers[m.Node].leaves = true

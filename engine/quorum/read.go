@@ -10,20 +10,23 @@ import (
 	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 )
 
-// reader reads pages, each from one segment: the one that has answered fastest
-// lately. No quorum is read; a segment that has what is needed is known by its
-// SCL.
+// reader reads each page from one segment, which its policies choose. It needs no read quorum: a request
+// names the WAL that the page must include, and a segment that lacks it refuses (rule V11).
 type reader struct {
-	m       host.Machine
-	cfg     *Config
-	port    *wire.Port
-	nodes   []host.Addr
-	latency []time.Duration // moving averages, by node
+	m          host.Machine
+	cfg        *Config
+	policies   policy.Set
+	copies     []policy.Copy // by node, without the fields that change
+	candidates []policy.Copy // scratch of choose
+	port       *wire.Port
+	nodes      []host.Addr
+	latency    []time.Duration // moving averages, by node
 	// times are, by node, how long it took for the requests that went to it first. Unlike latency,
 	// which only has to rank the nodes, they do not start at zero.
 	times []responseTime
@@ -68,9 +71,13 @@ type call struct {
 	done   bool
 }
 
-func newReader(m host.Machine, cfg *Config, port *wire.Port, nodes []host.Addr) *reader {
-	return &reader{m: m, cfg: cfg, port: port, nodes: nodes, times: make([]responseTime, len(nodes)),
+func newReader(m host.Machine, cfg *Config, policies policy.Set, port *wire.Port, nodes []host.Addr) *reader {
+	r := &reader{m: m, cfg: cfg, policies: policies, port: port, nodes: nodes, times: make([]responseTime, len(nodes)),
 		latency: make([]time.Duration, len(nodes)), avoidUntil: make([]time.Duration, len(nodes))}
+	for n := range member.Node(len(nodes)) {
+		r.copies = append(r.copies, cfg.Node.Describe(m, cfg.Scheme, n))
+	}
+	return r
 }
 
 // page blocks for a page as of at; 0: as it is now.
@@ -149,7 +156,9 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 		m.ID = k.id
 		for !k.done && r.stopped == nil {
 			n, ok := r.choose(s, k, need)
+			hedge := r.cfg.Hedge // with nobody left to ask, it only paces this loop
 			if ok {
+				hedge = min(max(r.policies.HedgeDelay(r.describe(n)), 0), policy.Never)
 				k.asked = append(k.asked, n)
 				k.left++
 				r.port.Send(r.nodes[n], r.cfg.Node.Port, m)
@@ -160,13 +169,13 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 				break // nobody can
 			}
 			// Who says no is not waited out: the next one is asked at once.
-			until, left := r.m.Now()+r.cfg.Hedge, k.left
+			until, left := r.m.Now()+hedge, k.left
 			for r.m.Now() < until && !k.done && k.left == left && r.stopped == nil {
 				k.cond.WaitFor(int64(until - r.m.Now()))
 			}
 			if ok && !k.done && k.left == left {
-				r.avoidUntil[n] = r.m.Now() + avoidHedges*r.cfg.Hedge
-				r.times[n].add(r.m.Now(), r.cfg.Hedge)
+				r.avoidUntil[n] = r.m.Now() + avoidHedges*hedge
+				r.times[n].add(r.m.Now(), hedge)
 			}
 			if !ok && r.m.Now()-k.began > 4*r.cfg.Hedge {
 				break // lost on the way
@@ -201,20 +210,34 @@ var errBound = errors.New("no answer in time")
 // Probing it again then costs a reader about 1% of its time.
 const avoidHedges = 100
 
-// choose is the fastest segment that has what is needed and was not asked yet.
-func (r *reader) choose(s source, k *call, need wal.LSN) (best member.Node, ok bool) {
-	expected := func(n member.Node) time.Duration {
-		return max(r.latency[n], r.avoidUntil[n]-r.m.Now()) // the oldest timeout ranks best
-	}
+// choose returns the segment to ask next, or false if all that can have the page have been asked.
+func (r *reader) choose(s source, k *call, need wal.LSN) (member.Node, bool) {
+	r.candidates = r.candidates[:0]
 	for _, m := range s.members.Members() {
-		if m.Tail || s.only != nil && !slices.Contains(s.only, m.Node) || slices.Contains(k.asked, m.Node) || s.scl != nil && s.scl(m.Node) < need {
-			continue
-		}
-		if !ok || expected(m.Node) < expected(best) {
-			best, ok = m.Node, true
+		isExcluded := s.only != nil && !slices.Contains(s.only, m.Node)
+		isBehind := s.scl != nil && s.scl(m.Node) < need
+		if !m.Tail && !isExcluded && !isBehind && !slices.Contains(k.asked, m.Node) {
+			r.candidates = append(r.candidates, r.describe(m.Node))
 		}
 	}
-	return best, ok
+	if len(r.candidates) == 0 {
+		return 0, false
+	}
+
+	chosen := r.policies.ReadFrom(r.candidates)
+	return member.Node(slices.Index(r.cfg.Node.Nodes, chosen.Node)), true
+}
+
+// describe returns what this reader knows of a node.
+func (r *reader) describe(n member.Node) policy.Copy {
+	c := r.copies[n]
+	c.Latency, c.Penalty = r.latency[n], max(0, r.avoidUntil[n]-r.m.Now())
+	for _, k := range r.active {
+		if !k.done && slices.Contains(k.asked, n) {
+			c.InFlight++
+		}
+	}
+	return c
 }
 
 // answered is a handler.

@@ -50,17 +50,17 @@ func (w *Writer) timeAppend(g *group, end wal.LSN) {
 // slowness returns how many times longer than the other zones a node takes for appends or
 // reads, whichever is more. It returns 0 if too little is known.
 func (w *Writer) slowness(n member.Node) (factor float64) {
-	now := w.m.Now()
+	now, zones := w.m.Now(), w.cfg.Scheme.Zones()
 	for _, times := range [][]responseTime{w.appendTimes, w.reads.times} {
-		fastest := make([]time.Duration, w.cfg.Zones)
+		fastest := make([]time.Duration, zones)
 		for other, t := range times {
-			if zone := other % w.cfg.Zones; t.known(now) && (fastest[zone] == 0 || t.mean < fastest[zone]) {
+			if zone := other % zones; t.known(now) && (fastest[zone] == 0 || t.mean < fastest[zone]) {
 				fastest[zone] = t.mean
 			}
 		}
 
 		// Against a node in the writer's own zone, every distant one would look slow.
-		own := int(n) % w.cfg.Zones
+		own := int(n) % zones
 		fastest = slices.Delete(fastest, own, own+1)
 		if t := times[n]; t.known(now) && t.samples >= leastSamples && len(fastest) > 0 && !slices.Contains(fastest, 0) {
 			factor = max(factor, float64(t.mean)/float64(slices.Max(fastest)))
@@ -98,8 +98,8 @@ func (w *Writer) Rebalance() (from string) {
 
 // fastSpare returns the node in old's zone that has no segment of the group, is not slow, and has the fewest segments.
 func (w *Writer) fastSpare(g *group, old member.Node) (best member.Node, ok bool) {
-	fewest := len(w.groups)
-	for i := int(old) % w.cfg.Zones; i < len(w.nodes); i += w.cfg.Zones {
+	fewest, zones := len(w.groups), w.cfg.Scheme.Zones()
+	for i := int(old) % zones; i < len(w.nodes); i += zones {
 		n, segments := member.Node(i), 0
 		for _, other := range w.groups {
 			if other.has(n) {

@@ -38,7 +38,7 @@ func (w *Writer) planRebuild(members member.Group) (p rebuildPlan, ok bool) {
 		var best *member.Change
 		for slot, old := range p.rebuilt.Sets[0] {
 			spare, ok := w.liveSpare(&p.filling, slot)
-			if ok && !w.isUp(old.Node) && (best == nil || w.cfg.isHome(spare, slot)) {
+			if ok && !w.isUp(old.Node) && (best == nil || w.cfg.Scheme.IsHome(spare, slot)) {
 				best = &member.Change{Old: old, Fresh: member.Member{Node: spare, Tail: old.Tail}}
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/wal"
 )
@@ -48,10 +49,10 @@ func (w *Writer) repair(g *group, mayBegin bool) {
 				w.m.Mark("quorum.segment-moved")
 			}
 			w.propose(g)(g.members.Complete(c.Old.Node))
-		case !old.leaves && !w.silent(g, c.Old.Node) && old.now >= g.joined && old.votes:
+		case !old.leaves && !w.isSuspect(g, c.Old.Node, w.policies) && old.now >= g.joined && old.votes:
 			w.m.Mark("quorum.member-returned")
 			w.propose(g)(g.members.Revert(c.Fresh.Node))
-		case w.silent(g, c.Fresh.Node):
+		case w.isSuspect(g, c.Fresh.Node, w.cfg.defaultPolicies()):
 			w.m.Mark("quorum.replacement-failed")
 			w.failedFills[c.Fresh.Node]++
 			old.leaves = false
@@ -66,7 +67,7 @@ func (w *Writer) repair(g *group, mayBegin bool) {
 	}
 	for _, m := range g.members.Members() {
 		replaced := slices.ContainsFunc(changes, func(c member.Change) bool { return c.Old == m || c.Fresh == m })
-		if replaced || !w.silent(g, m.Node) {
+		if replaced || !w.isSuspect(g, m.Node, w.policies) {
 			continue
 		}
 		if !g.members.Write(func(n member.Node) bool { return !w.overdue(&g.peers[n]) }) {
@@ -130,15 +131,20 @@ func (w *Writer) Move(group uint32, from, to string) error {
 	return nil
 }
 
-// busyPatience is how many times Config.Suspect a segment may owe an answer while its
-// node answers for other groups.
-const busyPatience = 8
-
-// silent reports that a segment has owed an answer for too long. A node that answers for
-// other groups is probably only busy, and replacing its segments would add to the load.
-func (w *Writer) silent(g *group, n member.Node) bool {
+// isSuspect reports whether a member has owed an answer for so long that the policies would replace it.
+func (w *Writer) isSuspect(g *group, n member.Node, policies policy.Set) bool {
 	p, now := &g.peers[n], w.m.Now()
-	return w.overdue(p) && (now-w.heard[n] > w.cfg.Suspect || now-p.heard > busyPatience*w.cfg.Suspect)
+	if !p.asked {
+		return false // silence means nothing while no answer is due
+	}
+
+	silence := policy.Silence{Member: w.reads.copies[n], For: now - p.heard, NodeFor: now - w.heard[n]}
+	for _, other := range g.all {
+		if other.Node != n && g.peers[other.Node].asked {
+			silence.Others = append(silence.Others, w.reads.copies[other.Node])
+		}
+	}
+	return policies.Replace(silence)
 }
 
 func (w *Writer) overdue(p *peer) bool { return p.asked && w.m.Now()-p.heard > w.cfg.Suspect }
@@ -150,14 +156,14 @@ func (g *group) underRepair() bool { return g.change != nil || len(g.members.Set
 // one, another one from time to time.
 func (w *Writer) spare(g *group, old member.Node) (best member.Node, ok bool) {
 	usable := w.leastFailed(&g.members, func(member.Node) bool { return true })
-	turn := int(w.m.Now() / max(w.cfg.Suspect, time.Nanosecond))
+	scheme, turn := w.cfg.Scheme, int(w.m.Now()/max(w.cfg.Suspect, time.Nanosecond))
 	for i := range w.nodes {
 		n := member.Node((i + turn) % len(w.nodes))
-		if !usable(n) {
+		same := scheme.ZoneOf(n) == scheme.ZoneOf(old)
+		if !usable(n) || !same && scheme.IsZoneAware() {
 			continue
 		}
-		same := int(n)%w.cfg.Zones == int(old)%w.cfg.Zones
-		if !ok || same && int(best)%w.cfg.Zones != int(old)%w.cfg.Zones {
+		if !ok || same && scheme.ZoneOf(best) != scheme.ZoneOf(old) {
 			best, ok = n, true
 		}
 	}

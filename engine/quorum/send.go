@@ -16,9 +16,8 @@ type record struct {
 	parts int // groups where it has no write quorum yet
 }
 
-// runSender is the sender's task. Log leaves when somebody waits for it, or when
-// a message is full: no timer. While as many messages as may be are on their way,
-// what comes gathers for the next one.
+// runSender is the task that sends each group's new entries to its segments, one batch at a time.
+// It sleeps while no batch is due, so whatever can make one due must signal w.unsent.
 func (w *Writer) runSender() {
 	for w.durable.Err() == nil {
 		sent := false
@@ -35,11 +34,15 @@ func (w *Writer) runSender() {
 	}
 }
 
+// due reports whether a group's unsent entries leave now.
 func (w *Writer) due(g *group) bool {
+	// Until a write quorum has this writer's history, a later writer could overlook the entries (rule V9).
 	if !g.ready || g.sent == g.tail {
 		return false
 	}
-	return w.wanted > g.sent && len(g.away) < w.cfg.Pipeline || g.waits >= fullBatch
+
+	// Waiting cannot make a full batch any larger. One that nobody waits for leaves at the next beat.
+	return g.unsentBytes >= fullBatch || w.wanted > g.sent && g.batcher.IsDue(g.unsentBytes)
 }
 
 // want has the log leave up to lsn.
@@ -53,7 +56,7 @@ func (w *Writer) want(lsn wal.LSN) {
 // put leaves a record to the sender.
 func (w *Writer) put(g *group, lsn wal.LSN, refs []wire.Ref, record []byte) {
 	g.put(lsn, refs, record, w.first+uint64(len(w.under)))
-	if g.waits >= fullBatch || w.wanted >= g.tail {
+	if g.unsentBytes >= fullBatch || w.wanted >= g.tail {
 		w.unsent.Signal()
 	}
 }
@@ -63,8 +66,8 @@ func (w *Writer) sendNew(g *group) {
 	b, end := g.batch(g.after(g.sent))
 	w.gate.Flush()
 	g.sent = end
-	g.waits -= len(b)
-	g.away = append(g.away, end)
+	g.unsentBytes -= len(b)
+	g.batcher.Sent(end)
 	g.spoke, g.told = w.m.Now(), w.durable.LSN()
 	w.timeAppend(g, end)
 	w.append(g, g.addrs, b)
@@ -82,7 +85,7 @@ func (w *Writer) append(g *group, to []host.Addr, entries []byte) {
 // reads, and where some keep the log alone, nothing that a full one has not got.
 func (w *Writer) floorOf(g *group) wal.LSN {
 	floor := w.floor()
-	if g.members.Scheme == member.FullAndTail {
+	if g.members.Scheme.Tails() != 0 {
 		for _, m := range g.members.Members() {
 			// A segment that has the group's last entry lacks nothing, however old that entry is.
 			if scl := g.peers[m.Node].scl; !m.Tail && scl < g.tail {

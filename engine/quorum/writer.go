@@ -9,6 +9,7 @@ import (
 	"tornpage/engine/invariant"
 	"tornpage/engine/local/lsnwait"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/extent"
 	"tornpage/engine/quorum/internal/register"
 	"tornpage/engine/quorum/node"
@@ -27,6 +28,7 @@ type Writer struct {
 	backup  backupProgress
 	reads   *reader
 
+	policies    policy.Set
 	appendTimes []responseTime // by node
 
 	// Insertion.
@@ -81,8 +83,13 @@ var _ engine.Storage = (*Writer)(nil)
 // NewWriter makes the storage of one boot of a writer.
 func NewWriter(m host.Machine, cfg Config) *Writer {
 	cfg = cfg.withDefaults()
-	w := &Writer{
-		m: m, cfg: cfg, numbers: map[host.Addr]int{}, heard: make([]time.Duration, len(cfg.Node.Nodes)),
+	w := new(Writer)
+	if cfg.Observe != nil {
+		m = cfg.Observe(m, w, &cfg)
+	}
+
+	*w = Writer{
+		m: m, cfg: cfg, policies: cfg.policies(m), numbers: map[host.Addr]int{}, heard: make([]time.Duration, len(cfg.Node.Nodes)),
 		insertion: host.NewLatch(m, host.WaitWALInsert),
 		extents:   extent.New(cfg.Extent),
 		blocks:    map[page.Rel]uint32{},
@@ -99,7 +106,7 @@ func NewWriter(m host.Machine, cfg Config) *Writer {
 	w.gate = lsnwait.NewGate(m, cfg.Unacknowledged, func() uint64 { return uint64(w.pos.End - w.durable.LSN()) })
 	w.gate.OnHeld(func() { w.want(w.pos.End) })
 	w.port = wire.NewPort(m, cfg.Node.Port, w.receive)
-	w.reads = newReader(m, &w.cfg, w.port, w.nodes)
+	w.reads = newReader(m, &w.cfg, w.policies, w.port, w.nodes)
 	w.appendTimes = make([]responseTime, len(w.nodes))
 	w.reads.lastID = firstQuestion(m, cfg.Turn)
 	w.stream.w = w
@@ -146,6 +153,11 @@ func (w *Writer) Durable() wal.LSN { return w.durable.LSN() }
 
 // WaitDurable blocks until VDL has reached lsn.
 func (w *Writer) WaitDurable(lsn wal.LSN) error {
+	for _, g := range w.groups {
+		if g.sent < min(lsn, g.tail) {
+			g.batcher.AddCommit()
+		}
+	}
 	w.want(lsn)
 	return w.durable.Wait(lsn)
 }

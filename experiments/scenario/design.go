@@ -36,6 +36,10 @@ type Design struct {
 	ReadSettings func(*Values) any
 	// IneffectiveSettings optionally describes the settings that do nothing without another one.
 	IneffectiveSettings func(*Values) []string
+	// Facts optionally returns what "tornpage list" says about the design under some settings.
+	Facts func(*Values) []Fact
+	// CanMissCommits optionally reports whether, under some settings, a recovery's quorum need not meet that of a commit.
+	CanMissCommits func(*Values) bool
 	// Measured replaces the defaults of common settings in measured runs. Those of the workload come first.
 	Measured []faults.KV
 	// Faults describes the faults to draw under a workload that uses the given
@@ -71,6 +75,12 @@ type Design struct {
 
 	// Wrap, if set, puts this design in front of another, under the name THIS-OTHER.
 	Wrap func(inner Design) Design
+}
+
+// Fact is a property of a design.
+type Fact struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
 }
 
 // The meanings of marks. "go doc -all tornpage/experiments/harness/narrative" has the details.

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"reflect"
 	"time"
 
 	"tornpage/checkers"
@@ -9,6 +10,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/wal"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
@@ -58,6 +60,8 @@ type Env struct {
 	WrapWriter func(host.Machine, db.Backend) db.Backend
 	// StorageWrappers are those of WrapStorage, innermost first. The runner applies them.
 	StorageWrappers []func(*Env, host.Machine, engine.Storage) engine.Storage
+	// NewPolicies is set by WithPolicies. A design that has policies calls it at each start of a process.
+	NewPolicies func(host.Machine) policy.Set
 	// OnReplica, if set, is called with each replica that begins to serve. It may start
 	// further listeners and must not block. Whoever sets it calls the previous value.
 	OnReplica func(host.Machine, db.Backend)
@@ -104,6 +108,21 @@ type Env struct {
 	Forked *Fork // nil until the run has passed its fork.event
 
 	clients *run.Clients // set by the first NewClient
+	shared  map[reflect.Type]any
+}
+
+// Shared returns the run's one value of a type, which is zero at first. It lets the functions
+// of a package find the state that its design has built.
+func Shared[T any](e *Env) *T {
+	if e.shared == nil {
+		e.shared = map[reflect.Type]any{}
+	}
+
+	key := reflect.TypeFor[T]()
+	if e.shared[key] == nil {
+		e.shared[key] = new(T)
+	}
+	return e.shared[key].(*T)
 }
 
 // Gauge reports the current value of a figure that demos and the playground show,

@@ -24,5 +24,5 @@ func (o Options) warnings(env *scenario.Env) (warnings []string) {
 	if scenario.ReadCommitLevel(env.Values) == scenario.CommitApplied && !env.RemoteApply {
 		warnings = append(warnings, runner.RemoteApplyWarning)
 	}
-	return append(warnings, quorum.IneffectiveSettings(env.Values)...)
+	return append(warnings, quorum.Design().IneffectiveSettings(env.Values)...)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
 	"tornpage/experiments/study/internal/alternatives"
@@ -181,12 +180,17 @@ func (a *Arm) predictedDamage(voidedBy []string) (result Safety, evidence string
 		return LosesData, "a crash loses the commits that were acknowledged before their flush"
 	case a.losesCommitsAtFailover():
 		return LosesData, "a failover loses the commits that the standby has not received"
-	case quorum.CanMissCommits(scenario.NewValues(a.run.Plan, nil)):
+	case a.canMissCommits():
 		return LosesData, "read and write quorums need not overlap, so a recovery during an outage can miss commits"
 	case a.canTearPages() && !a.outside() && a.omitsImages() && a.run.Has(protection.Key):
 		return a.afterTornPage(), "nothing repairs a page that a power cut or a kill tears"
 	}
 	return "", ""
+}
+
+func (a *Arm) canMissCommits() bool {
+	canMiss := a.run.Scenario.Design().CanMissCommits
+	return canMiss != nil && canMiss(scenario.NewValues(a.run.Plan, nil))
 }
 
 // judgeUnharmed says whether the crashes, none of which did damage, have tested the arm.

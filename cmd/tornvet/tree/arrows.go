@@ -147,13 +147,18 @@ var arrows = []arrow{
 		why: "a storage does not know what compute keeps on its pages",
 	},
 	{
+		from: "engine/policy",
+		may:  []string{"engine/host", "engine/wal"},
+		why:  "a policy is a pure decision",
+	},
+	{
 		from: "engine/quorum/...",
-		may:  below("engine", "engine/objects", "engine/internal/codec", "engine/local/lsnwait", "engine/quorum/..."), never: oshost,
+		may:  below("engine", "engine/objects", "engine/internal/codec", "engine/local/lsnwait", "engine/policy", "engine/quorum/..."), never: oshost,
 		why: "a storage does not know what compute keeps on its pages",
 	},
 	{
 		from: "engine/lake/...",
-		may:  below("engine", "engine/objects", "engine/internal/codec", "engine/local/lsnwait", "engine/quorum/hotlog", "engine/lake/..."), never: oshost,
+		may:  below("engine", "engine/objects", "engine/internal/codec", "engine/local/lsnwait", "engine/policy", "engine/quorum/hotlog", "engine/lake/..."), never: oshost,
 		why: "a storage does not know what compute keeps on its pages",
 	},
 	{

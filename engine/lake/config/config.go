@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/wal"
 )
 
@@ -61,9 +62,12 @@ type Config struct {
 	SafekeeperBuffer int // committed WAL bytes kept in memory, per timeline; default 8 MiB
 
 	// Pageservers.
-	ImageThreshold      int           // image pushdown: deltas of a page before it gets an image; 0: off
-	ImagePolicy         ImagePolicy   // if set, it replaces ImageThreshold
-	IdleInterval        time.Duration // how often ImagePolicy is asked about idle pages; 0: never
+	ImageThreshold int           // image pushdown: deltas of a page before it gets an image; 0: off
+	ImagePolicy    ImagePolicy   // if set, it replaces ImageThreshold
+	IdleInterval   time.Duration // how often ImagePolicy is asked about idle pages; 0: never
+
+	// NewPolicies, if set, is called at each start of a writer, which follows its CommitDelay.
+	NewPolicies         func(host.Machine) policy.Set
 	IngestRate          int64         // bytes per second that a shard stores, counting RecordOverhead; 0: no limit
 	FlushDistance       uint64        // WAL bytes per in-memory layer; default 64 MiB
 	LayerMemory         int64         // memory for the in-memory layers of a timeline, per shard; default 4 flush distances, and at least 16 MiB

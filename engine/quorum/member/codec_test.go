@@ -35,8 +35,8 @@ func TestNoGroup(t *testing.T) {
 	require.Zero(t, g.Reached(nil))
 	require.Empty(t, g.Members())
 	require.Equal(t, "no group", g.String())
-	_, err := member.New(99, nil)
-	require.EqualError(t, err, "scheme 99 does not exist: take a named one, or one of NewScheme")
+	_, err := member.New(member.Scheme{}, nil)
+	require.Error(t, err)
 	defer func() { require.IsType(t, &invariant.Violation{}, recover()) }()
 	g.Encode(nil)
 }

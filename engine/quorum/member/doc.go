@@ -77,7 +77,7 @@
 //   - Repair with ThreeOfThree: a dead member is part of every write quorum, so
 //     no change can be stored without it. Only a storage monitor, which decides
 //     outside the group, can replace it (rule V13 of package quorum).
-//   - Places: that members lie in different zones is up to whoever picks them.
+//   - Places: a quorum counts slots. That a replacement lies in its slot's zone is up to whoever picks it.
 //
 // Source: Verbitski et al., Amazon Aurora: On Avoiding Distributed Consensus for
 // I/Os, Commits, and Membership Changes, SIGMOD 2018, §4.

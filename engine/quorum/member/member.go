@@ -36,24 +36,17 @@ type Group struct {
 
 // New makes a group at epoch 1.
 func New(scheme Scheme, members []Member) (Group, error) {
-	size, tails, _, _ := scheme.sizes()
-	if size == 0 {
-		return Group{}, fmt.Errorf("%v does not exist: take a named one, or one of NewScheme", scheme)
-	}
-	if len(members) != size {
+	if size := scheme.Size(); size == 0 || len(members) != size {
 		return Group{}, fmt.Errorf("a group of %v has %d members, not %d: name as many", scheme, size, len(members))
 	}
-	found := 0
-	for i, m := range members {
-		if m.Tail {
-			found++
-		}
-		if slices.ContainsFunc(members[:i], func(o Member) bool { return o.Node == m.Node }) {
+
+	for slot, m := range members {
+		if slices.ContainsFunc(members[:slot], func(o Member) bool { return o.Node == m.Node }) {
 			return Group{}, fmt.Errorf("node %d is named twice in a group: each member needs a node of its own", m.Node)
 		}
-	}
-	if found != tails {
-		return Group{}, fmt.Errorf("a group of %v has %d tails, not %d: change which members are", scheme, tails, found)
+		if m.Tail != scheme.tails.Has(slot) {
+			return Group{}, fmt.Errorf("member %v does not fit slot %d of %v: change which members are tails", m, slot, scheme)
+		}
 	}
 	return arrange(1, scheme, slices.Clone(members), nil), nil
 }

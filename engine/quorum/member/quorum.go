@@ -6,15 +6,10 @@ import (
 	"tornpage/engine/wal"
 )
 
-// One rule serves every scheme: a write needs enough members or all full ones,
-// a read enough members with a full one among them. Without tails the second
-// halves say nothing new.
-
 // Write reports whether the nodes that has names are a write quorum.
 func (g *Group) Write(has func(Node) bool) bool {
-	_, _, write, _ := g.Scheme.sizes()
 	for _, set := range g.Sets {
-		if all, full, fulls := count(set, has); all < write && full < fulls {
+		if !g.Scheme.canWrite(slotsOf(set, has)) {
 			return false
 		}
 	}
@@ -35,27 +30,17 @@ func (g *Group) Heard(has func(Node) bool) bool {
 }
 
 func (g *Group) read(set []Member, has func(Node) bool) bool {
-	_, _, _, read := g.Scheme.sizes()
-	all, full, _ := count(set, has)
-	return all >= read && full > 0
+	return g.Scheme.canRead(slotsOf(set, has))
 }
 
-// count says how many members of the set has names, how many of these are full,
-// and how many full ones the set has.
-func count(set []Member, has func(Node) bool) (all, full, fulls int) {
-	for _, m := range set {
-		in := has(m.Node)
-		if in {
-			all++
-		}
-		if !m.Tail {
-			fulls++
-			if in {
-				full++
-			}
+// slotsOf returns the slots of the set whose nodes has names.
+func slotsOf(set []Member, has func(Node) bool) (slots Slots) {
+	for slot, m := range set {
+		if has(m.Node) {
+			slots |= 1 << slot
 		}
 	}
-	return all, full, fulls
+	return slots
 }
 
 // Reached is the group's PGCL: the highest LSN up to which a write quorum has
@@ -65,27 +50,35 @@ func (g *Group) Reached(scl func(Node) wal.LSN) wal.LSN {
 	if len(g.Sets) == 0 {
 		return 0
 	}
-	members, _, write, _ := g.Scheme.sizes()
+
 	reached := ^wal.LSN(0)
 	for _, set := range g.Sets {
-		reached = min(reached, reachedBy(set, members-write, scl))
+		reached = min(reached, g.reachedBy(set, scl))
 	}
 	return reached
 }
 
-// reachedBy is Reached for one set, of which spare members may lag behind.
-func reachedBy(set []Member, spare int, scl func(Node) wal.LSN) wal.LSN {
-	var lowest [maxMembers]wal.LSN // ascending
-	full := ^wal.LSN(0)            // the lowest of the full members
-	for n, m := range set {
-		l := scl(m.Node)
-		if !m.Tail {
-			full = min(full, l)
-		}
-		for i := range n {
-			lowest[i], l = min(lowest[i], l), max(lowest[i], l)
-		}
-		lowest[n] = l
+// reachedBy is Reached for one set. The answer is the SCL of some member, so it tries each.
+func (g *Group) reachedBy(set []Member, scl func(Node) wal.LSN) (reached wal.LSN) {
+	var scls [MaxMembers]wal.LSN
+	for slot, m := range set {
+		scls[slot] = scl(m.Node)
 	}
-	return max(lowest[spare], full)
+
+	for _, candidate := range scls[:len(set)] {
+		if candidate <= reached {
+			continue
+		}
+
+		var complete Slots
+		for slot, lsn := range scls[:len(set)] {
+			if lsn >= candidate {
+				complete |= 1 << slot
+			}
+		}
+		if g.Scheme.canWrite(complete) {
+			reached = candidate
+		}
+	}
+	return reached
 }

@@ -11,16 +11,20 @@ import (
 	"tornpage/engine/wal"
 )
 
-var fiveOfSix, _ = member.NewScheme(6, 5, 2)
+var fiveOfSix, _ = member.NewScheme(member.InTurn(6), 0, member.AtLeast(5), member.AtLeast(2))
 
-var schemes = []member.Scheme{member.FourOfSix, member.ThreeOfFour, member.ThreeOfThree, member.TwoOfThree, member.FullAndTail, fiveOfSix}
+// twoZones writes to both copies in each of two zones, and reads from any two zones.
+var twoZones, _ = member.NewScheme("aabbcc", 0,
+	func(s member.Slots) bool { return (s & (s >> 1) & 0b10101).Count() >= 2 },
+	func(s member.Slots) bool { return ((s | s>>1) & 0b10101).Count() >= 2 })
 
-// fresh makes a group on nodes 0 and up. Every other member is a tail, if the
-// scheme has tails.
+var schemes = []member.Scheme{member.FourOfSix, member.ThreeOfFour, member.ThreeOfThree, member.TwoOfThree, member.FullAndTail, fiveOfSix, twoZones}
+
+// fresh makes a group on nodes 0 and up.
 func fresh(t require.TestingT, s member.Scheme) member.Group {
 	members := make([]member.Member, s.Size())
 	for i := range members {
-		members[i] = member.Member{Node: member.Node(i), Tail: s == member.FullAndTail && i%2 == 1}
+		members[i] = member.Member{Node: member.Node(i), Tail: s.Tails().Has(i)}
 	}
 	g, err := member.New(s, members)
 	require.NoError(t, err)
@@ -130,7 +134,7 @@ func TestSchemes(t *testing.T) {
 		member.FullAndTail: {func(f, t int) bool { return f+t >= 4 || f == 3 },
 			func(f, t int) bool { return f+t >= 3 && f >= 1 }},
 	}
-	for _, s := range schemes {
+	for s := range words {
 		g := fresh(t, s)
 		for i := range 256 {
 			full, tail := 0, 0

@@ -6,8 +6,10 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/blocks"
 	"tornpage/engine/quorum/hotlog"
+	"tornpage/engine/quorum/member"
 	"tornpage/engine/wal"
 )
 
@@ -53,6 +55,12 @@ type Config struct {
 
 	// Redo replays records. Default wal.StandardRedo().
 	Redo *wal.Redo
+	// NewPolicies, if set, is called at each start of a node, a writer or a replica. Policies
+	// that choose a copy must return one of those that they were given.
+	NewPolicies func(host.Machine) policy.Set
+	// Observe, if set, is called at each start of a node. It may change that boot's
+	// configuration, and returns the machine through which the node acts.
+	Observe func(host.Machine, *Config) host.Machine
 	// Observer sees the segments of the node's present boot. Default nobody.
 	Observer *Observer
 	// VersionStored, if set, is called when a segment holds a new record of a page, or
@@ -96,6 +104,20 @@ func (c Config) WithDefaults() Config {
 		c.Redo = &redo
 	}
 	return c
+}
+
+// Policies returns the policies of the process on m, with the defaults for those that it leaves out.
+func (c *Config) Policies(m host.Machine, defaults policy.Set) policy.Set {
+	if c.NewPolicies == nil {
+		return defaults
+	}
+	return c.NewPolicies(m).Or(defaults)
+}
+
+// Describe returns a storage node as the policies of the process on m see it.
+func (c *Config) Describe(m host.Machine, scheme member.Scheme, n member.Node) policy.Copy {
+	zone := scheme.ZoneOf(n)
+	return policy.Copy{Node: c.Nodes[n], Zone: zone, IsLocal: zone == m.Zone()}
 }
 
 func set[T comparable](v *T, to T) {

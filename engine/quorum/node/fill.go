@@ -119,7 +119,7 @@ func (n *node) fill(s *segment, first []host.Addr) {
 	}
 	// Only the lender is sure to have the WAL since its pages. Another peer would
 	// answer that it is gone, and the copy would start again.
-	if s.lacked = s.missing(); s.lacked != 0 {
+	if s.gapEnd = s.missing(); s.gapEnd != 0 {
 		n.askPeer(s, peer)
 	}
 	s.filling, s.copy = false, nil

@@ -1,14 +1,33 @@
 package node
 
 import (
+	"slices"
+	"time"
 	"tornpage/engine/host"
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 )
 
-// missing is the end of the last entry that the group is known to have, if the
-// segment has not all up to there; else 0.
+// Gossip fills the gaps in a segment's WAL from its peers, so that the writer need not wait for slow
+// segments or resend to them (SIGMOD 2017, §3.2). It affects only when a segment is complete: an entry
+// from a peer counts toward a quorum like any other, once this node has synced and acknowledged it.
+
+// minGossipDelay keeps a policy from asking in a busy loop.
+const minGossipDelay = 100 * time.Microsecond
+
+// defaultPolicies asks the peers in turn, at a fixed interval. Neighbours in a group lie in
+// different zones, so a zone that is down does not cost two turns in a row.
+func (c *Config) defaultPolicies() policy.Set {
+	return policy.Set{
+		GossipWith:  func(gap policy.Gap) policy.Copy { return gap.Peers[0] },
+		GossipDelay: func(int) time.Duration { return c.Gossip },
+	}
+}
+
+// missing returns the end of the last entry that the group is known to have, or 0 if the
+// segment is complete up to there.
 func (s *segment) missing() wal.LSN {
 	to := s.tail
 	if n := len(s.loose); n > 0 {
@@ -20,30 +39,36 @@ func (s *segment) missing() wal.LSN {
 	return to
 }
 
-// watch has gossip come by if a segment lacks something.
+// watch starts the gossip timer if a segment has a gap, or needs pages from a peer.
 func (n *node) watch(s *segment) {
 	to := s.missing()
 	if to == 0 && !s.mixed {
 		return
 	}
-	if s.lacked <= s.end() {
-		s.lacked = to
+
+	// An open gap keeps its end. Under steady load the end would otherwise always lie
+	// among entries that are still on their way from the writer.
+	if s.gapEnd <= s.end() {
+		s.gapEnd = to
 	}
+	if s.askedAfter != s.end() {
+		s.askedAfter, s.attempts = s.end(), 0
+	}
+
 	if !n.gossiping {
 		n.gossiping = true
-		n.m.After(n.cfg.Gossip, n.gossip)
+		n.m.After(min(max(n.policies.GossipDelay(s.attempts), minGossipDelay), policy.Never), n.gossip)
 	}
 }
 
-// gossip is a handler: each segment that still lacks what it has lacked for a while
-// asks one peer for it. What is on its way from the writer comes by itself.
+// gossip is the handler of that timer. Each segment whose gap has outlasted it asks one peer.
 func (n *node) gossip() {
 	n.gossiping = false
 	for _, s := range n.segments {
-		if s.lacked > s.end() {
+		if s.gapEnd > s.end() {
 			n.ask(s)
 		}
-		s.lacked = 0
+		s.gapEnd = 0
 		if s.mixed {
 			n.startFill(s)
 		}
@@ -51,26 +76,37 @@ func (n *node) gossip() {
 	}
 }
 
-// ask asks a peer for what follows the chain: the next one in turn each time, so
-// that one zone that is down never costs two turns.
+// ask requests the entries that follow the segment's chain from the peer that the policy chooses.
 func (n *node) ask(s *segment) {
 	g, _, err := member.Decode(s.config)
 	if err != nil {
-		return
+		return // no writer has installed a membership yet, so there are no peers
 	}
-	peers := g.Members()
+
+	members := g.Members()
 	if s.turn == 0 {
-		s.turn = n.rand.N(uint64(len(peers)))
+		s.turn = n.rand.N(uint64(len(members))) // or all segments would ask the same peer first
 	}
-	s.turn++
-	if int(peers[s.turn%uint64(len(peers))].Node) == n.self {
-		s.turn++
+
+	var peers []policy.Copy
+	var turns []uint64
+	for turn := s.turn + 1; turn <= s.turn+uint64(len(members)); turn++ {
+		if peer := members[turn%uint64(len(members))].Node; int(peer) != n.self && int(peer) < len(n.peers) {
+			peers, turns = append(peers, n.cfg.Describe(n.m, g.Scheme, peer)), append(turns, turn)
+		}
 	}
-	to := int(peers[s.turn%uint64(len(peers))].Node)
-	if to == n.self || to >= len(n.peers) {
-		return
+	if len(peers) == 0 {
+		return // the membership names only nodes that this one is not configured with
 	}
-	n.askPeer(s, n.peers[to])
+
+	// The turn passes only when it is taken, so a policy that mixes it with other choices still reaches every peer.
+	next := peers[0].Node
+	chosen := n.policies.GossipWith(policy.Gap{Attempts: s.attempts, Peers: peers})
+	if chosen.Node == next {
+		s.turn = turns[0]
+	}
+	s.attempts++
+	n.askPeer(s, n.peers[slices.Index(n.cfg.Nodes, chosen.Node)])
 }
 
 // askPeer requests the entries that follow the segment's chain.
@@ -78,12 +114,17 @@ func (n *node) askPeer(s *segment, peer host.Addr) {
 	n.port.Send(peer, n.cfg.Port, &wire.Message{Kind: wire.Ask, Group: s.group, Epoch: s.epoch, SCL: s.end()})
 }
 
-// asked answers with entries that follow, if they are here.
+// asked answers a peer with the entries that follow its chain.
 func (n *node) asked(from host.Addr, m *wire.Message) {
+	// With another history, one of the two may have entries that a takeover has annulled (rule V7).
+	// A node that has nothing to offer stays silent, and the peer asks another at its next timer.
 	s := n.segment(m.Group)
 	if s == nil || s.epoch != m.Epoch || s.end() <= m.SCL {
 		return
 	}
+
+	// If the entries have gone into pages, the peer must copy those instead. That is
+	// possible only while they are all as of one LSN.
 	past := s.past.after(m.SCL)
 	if m.SCL < s.applied && len(past) == 0 {
 		if !s.mixed {
@@ -92,6 +133,7 @@ func (n *node) asked(from host.Addr, m *wire.Message) {
 		}
 		return
 	}
+
 	out := wire.Message{Kind: wire.Fill, Group: m.Group, Epoch: m.Epoch, SCL: s.scl}
 	room := true
 	add := func(e wire.Entry) {
@@ -121,7 +163,7 @@ func (n *node) filled(from host.Addr, m *wire.Message) {
 	}
 	if fresh {
 		n.m.Mark("quorum.gossip-filled")
-		if s.lacked > s.end() { // it did not fit one message; other peers may have dropped the rest
+		if s.gapEnd > s.end() { // it did not fit one message; other peers may have dropped the rest
 			n.askPeer(s, from)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/page"
+	"tornpage/engine/policy"
 	"tornpage/engine/quorum/blocks"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/quorum/member"
@@ -45,6 +46,7 @@ type node struct {
 	draws        host.Rand  // numbers of holds on backups
 	rand         host.Rand
 	rec          wal.Record
+	policies     policy.Set
 	gossiping    bool       // gossip will come by
 	idle         *host.Cond // of keep
 	resting      bool       // keep has nothing to do
@@ -67,7 +69,12 @@ type later struct {
 // Run is the boot function of a storage node. It does not return.
 func Run(m host.Machine, cfg Config) {
 	cfg = cfg.WithDefaults()
+	if cfg.Observe != nil {
+		m = cfg.Observe(m, &cfg)
+	}
+
 	n := &node{m: m, cfg: cfg, gossiping: true, idle: m.NewCond(host.WaitWork), self: slices.Index(cfg.Nodes, m.Name()), rand: m.Rand("quorum.gossip", 0), draws: m.Rand("quorum.backup", 0)}
+	n.policies = cfg.Policies(m, cfg.defaultPolicies())
 	for _, name := range cfg.Nodes {
 		n.peers = append(n.peers, m.Lookup(name))
 	}

@@ -72,8 +72,10 @@ type segment struct {
 	floor wal.LSN // nobody asks for older pages
 	tail  wal.LSN // the group's last entry that has left the writer, as far as known
 
-	lacked wal.LSN // what it has lacked since gossip came by, at least
-	turn   uint64  // of the peer that was asked last
+	gapEnd     wal.LSN // the end of the gap that gossip asks for, if it is above the chain's end
+	askedAfter wal.LSN // the chain's end when attempts was last reset
+	attempts   int     // the requests to peers that have not moved the chain's end
+	turn       uint64  // of the peer that was asked last
 }
 
 // mark says that the chain up to end is durable once the log is up to at.
@@ -199,7 +201,7 @@ func (s *segment) install(history []wire.Span) {
 	if s.applied != 0 && !lives(history, s.applied) {
 		invariant.Broken("G3", "group %d: pages have %v, which the history annuls: %v", s.group, s.applied, history)
 	}
-	s.chain, s.loose, s.marks, s.scl, s.lacked = nil, nil, nil, s.applied, 0
+	s.chain, s.loose, s.marks, s.scl, s.gapEnd = nil, nil, nil, s.applied, 0
 	for _, h := range all {
 		if lives(history, h.End()) {
 			s.add(h.Entry, h.at)

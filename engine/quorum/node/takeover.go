@@ -1,13 +1,18 @@
 package node
 
 import (
+	"fmt"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 )
+
+// ErrDiverged ends a process that finds two histories of the volume. It takes quorums that do not overlap, or a bug.
+var ErrDiverged = errkind.New("quorum: a takeover has missed durable WAL")
 
 // takeOver promises the node to a new writer: from now on older ones are
 // refused. It answers once the promise is durable; then so is all that older
@@ -144,6 +149,9 @@ func (n *node) install(from host.Addr, m *wire.Message) {
 			n.m.Mark("quorum.cut-refused")
 			n.refuse(from, m, wire.Behind)
 			return
+		}
+		if s.applied != 0 && !lives(m.History, s.applied) { // rule G3: pages cannot be rolled back
+			n.m.Exit(fmt.Errorf("%w: the pages of group %d include %v, which epoch %d annuls", ErrDiverged, s.group, s.applied, m.Epoch))
 		}
 		s.epoch = m.Epoch
 		s.install(m.History)

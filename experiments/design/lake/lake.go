@@ -114,6 +114,9 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	if policy != nil {
 		d.cfg.ImagePolicy, d.cfg.ImageThreshold, d.cfg.IdleInterval = policy, 0, idleInterval
 	}
+	if env.NewPolicies != nil {
+		d.cfg.NewPolicies = d.newPolicies
+	}
 	useRealDefaults(&d.cfg, env)
 	timing.FitObjectTimeout(env, &d.cfg.Objects)
 	if env.Mode == scenario.Checked {

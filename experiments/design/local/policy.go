@@ -44,9 +44,9 @@ func WithImagePolicy(d scenario.Design, newPolicy func(*scenario.Env, host.Machi
 		var isAsked bool
 		installPolicy(env, func(seen *scenario.Env, m host.Machine) local.ImagePolicy {
 			policy := newPolicy(seen, m)
-			policy.OnChange = fullsize.ForbidBlocking(env, "OnChange", policy.OnChange)
-			policy.OnWrite = fullsize.ForbidBlocking(env, "OnWrite", policy.OnWrite)
-			policy.RedoStart = fullsize.ForbidBlocking(env, "RedoStart", policy.RedoStart)
+			policy.OnChange = scenario.ForbidBlocking(env, "OnChange", policy.OnChange)
+			policy.OnWrite = scenario.ForbidBlocking(env, "OnWrite", policy.OnWrite)
+			policy.RedoStart = scenario.ForbidBlocking(env, "RedoStart", policy.RedoStart)
 			policy.SkipDamaged = policy.SkipDamaged || readSkipDamaged(env.Values)
 			isAsked = canLogImages || env.Settings.Local.FullPageWrites || policy.OnChange == nil && policy.OnWrite == nil
 			return policy

@@ -4,14 +4,15 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/engine/quorum/member"
 	"tornpage/faults"
 )
+
+const faulty = faults.AnyImpairment &^ faults.SlowDisk
 
 // availability declares the lasting faults of the storage nodes, and of what repairs them, that the volume serves through.
 func (v *volume) availability() faults.Availability {
 	cfg := &v.settings.quorum
-	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: dispensable(cfg.Scheme)}}
+	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faulty, Holds: v.hasQuorums}}
 	if cfg.Rebuild == 0 {
 		return declared
 	}
@@ -25,11 +26,16 @@ func (v *volume) availability() faults.Availability {
 	}, declared...)
 }
 
+// hasQuorums reports whether every group has a healthy write quorum and read quorum, whichever nodes are its members.
+func (v *volume) hasQuorums(impaired faults.Impaired) bool {
+	q := v.settings.quorums
+	down := nodesWhere(v.settings.quorum.Node.Nodes, func(name string) bool { return impaired[name]&faulty != 0 })
+	return q.shortfall(q.stopsService, down) > 0
+}
+
 // canRebuild reports whether every group has a healthy read quorum, and enough healthy spares for a write quorum.
 func (v *volume) canRebuild(impaired faults.Impaired) bool {
-	cfg := &v.settings.quorum
-	nodes, scheme := cfg.Node.Nodes, cfg.Scheme
-	const faulty = faults.AnyImpairment &^ faults.SlowDisk
+	nodes, q := v.settings.quorum.Node.Nodes, v.settings.quorums
 
 	// A monitor sees only its own links, and takes a node that keeps restarting for healthy.
 	if impaired.Count(faults.BadLink|faults.SlowLink|faults.LateSyncs|faults.FailingDisk, nodes...) > 0 {
@@ -37,12 +43,8 @@ func (v *volume) canRebuild(impaired faults.Impaired) bool {
 	}
 
 	healthy := len(nodes) - impaired.Count(faulty, nodes...)
-	return healthy >= writeQuorum(scheme) && !slices.ContainsFunc(v.memberships(), func(members []string) bool {
-		// A rebuild fills at most two spares. With full+tail, three copies can be without pages.
-		lost := impaired.Count(faulty, members...)
-		needed := lost - scheme.Spare()
-		return needed > 2 || needed > 0 && (scheme == member.FullAndTail || scheme.Size()-lost < readQuorumSize(scheme))
-	})
+	isLost := func(members []string) bool { return !q.isRebuildable(impaired.Count(faulty, members...)) }
+	return healthy > q.scheme.Size()-q.stopsWrites.smallest && !slices.ContainsFunc(v.memberships(), isLost)
 }
 
 // memberships returns the nodes of each group. While one is being replaced, there is a list with it and one with its successor.

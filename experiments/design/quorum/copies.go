@@ -73,8 +73,8 @@ func (v *volume) verdicts() (all []checkers.Verdict) {
 	if v.protocol != nil {
 		all = append(all, v.protocol.verdicts()...)
 	}
-	if s := v.settings; v.service != nil {
-		all = append(all, v.service.verdict(s.quorum.Scheme, s.quorum.Node.Nodes, v.env.Settings.Disk.Profile))
+	if v.service != nil {
+		all = append(all, v.service.verdict(v.env.Settings.Disk.Profile))
 	}
 	return all
 }

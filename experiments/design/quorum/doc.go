@@ -2,7 +2,7 @@
 // a single writer (Design), a cluster with automatic failover (Failover), and
 // continuous backup with point-in-time restore (Restore).
 //
-// This package is not supported API and may change in any release.
+// System gives the first two other quorums, and scenario.WithPolicies other policies: see docs/protocols.md.
 //
 // # Slow nodes
 //

@@ -21,22 +21,26 @@ const monitorName = ha.MonitorName
 
 // Failover returns several instances on one volume, with a monitor that promotes a
 // replica when the writer's lease expires.
-func Failover() scenario.Design {
-	settings := slices.DeleteFunc(volumeSettings(readCluster), func(s scenario.Setting) bool {
+func Failover() scenario.Design { return failoverDesign(nil) }
+
+func failoverDesign(fixed *quorums) scenario.Design {
+	d := volumeDesign(scenario.Design{
+		Name: "failover", About: "a writer and replicas on one quorum volume, with automatic failover (Aurora)",
+		Checks: []scenario.Check{ha.LeaseCheck, ha.PromotionCheck,
+			{Name: "balance", Rule: "reads spread over the replicas", Violation: "The reader endpoint does not balance."},
+		},
+		Faults:     func(uses scenario.Features) scenario.Faults { return failoverFaults(uses, fixed) },
+		Build:      func(env *scenario.Env) (scenario.Topology, error) { return buildFailover(env, fixed) },
+		Variants:   [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
+		ModelledOn: map[string]string{"failover": "Aurora", "failover synchronous-commit=off": "Aurora"},
+		CellNotes:  []scenario.CellNote{longForkNote},
+	}, fixed, readCluster)
+
+	d.Settings = slices.DeleteFunc(d.Settings, func(s scenario.Setting) bool {
 		return s.Key == "quorum.replicas" || s.Key == "quorum.move" || s.Key == "quorum.rebalance"
 	})
-	return scenario.Design{
-		Name: "failover", About: "a writer and replicas on one quorum volume, with automatic failover (Aurora)",
-		Checks: append([]scenario.Check{ha.LeaseCheck, ha.PromotionCheck,
-			{Name: "balance", Rule: "reads spread over the replicas", Violation: "The reader endpoint does not balance."},
-		}, volumeChecks...),
-		Marks:  volumeMarks(),
-		Offers: scenario.ComputeFeatures, Settings: append(settings, scenario.Declare(readBalanced)...), Faults: failoverFaults, Build: buildFailover,
-		ReadSettings: readAnySettings,
-		Variants:     [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
-		ModelledOn:   map[string]string{"failover": "Aurora", "failover synchronous-commit=off": "Aurora"},
-		CellNotes:    []scenario.CellNote{longForkNote},
-	}
+	d.Settings, d.IneffectiveSettings = append(d.Settings, scenario.Declare(readBalanced)...), nil
+	return d
 }
 
 // failoverCluster boots the instances of one run.
@@ -46,12 +50,12 @@ type failoverCluster struct {
 	roles   uint64 // roles that instances have taken so far
 }
 
-func buildFailover(env *scenario.Env) (scenario.Topology, error) {
+func buildFailover(env *scenario.Env, fixed *quorums) (scenario.Topology, error) {
 	if _, err := readInstances(env.Values); err != nil {
 		return scenario.Topology{}, err
 	}
 
-	c := &failoverCluster{volume: newVolume(env, readSettings(env.Values))}
+	c := &failoverCluster{volume: newVolume(env, readSettings(env.Values, fixed))}
 	cfg := c.settings.cluster
 	count, replica := len(cfg.Instances), ""
 	if count > 1 {
@@ -133,14 +137,13 @@ func (w *observedWriter) Stop(why error) { w.writer.Stop(why) }
 
 func (c *failoverCluster) newWriter(m host.Machine, cfg *compute.Config) *observedWriter {
 	q, w := c.nextRole(), &observedWriter{}
-	q.Synced = c.env.Recorder.Durable
-	w.writer = c.protocol.newWriter(scenario.OnMark(m, func(mark string) {
+	w.writer = quorum.NewWriter(scenario.OnMark(m, func(mark string) {
 		if mark == recoveredMark {
 			w.TookOver(w.writer.Epoch(), w.writer.Durable())
 		}
 	}), q)
 	w.Changes = w.writer
-	w.ObservedStorage = c.env.Observe(scenario.WithBoot(m, q.Turn), cfg, c.service.storage(m, w.writer))
+	w.ObservedStorage = c.env.Observe(scenario.WithBoot(m, q.Turn), cfg, w.writer)
 	return w
 }
 
@@ -160,18 +163,17 @@ type observedFollower struct {
 
 func (f observedFollower) Stop(why error) { f.stop(why) }
 
-func failoverFaults(uses scenario.Features) scenario.Faults {
-	f := volumeFaults(uses, instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
-	f.Profile = failoverProfile()
+func failoverFaults(uses scenario.Features, fixed *quorums) scenario.Faults {
+	f := volumeFaults(uses, fixed, failoverProfile(), instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
 	f.Layouts = append(f.Layouts, ha.Layout(),
 		faults.Vary("cluster.instances", "3", "3", "3", "3", "2", "4", "6", "16"), faults.Vary("cluster.order", "ascending", "descending"))
 	f.Extend = func(layout *scenario.Values, f *scenario.Faults) {
-		extendVolume(layout, f)
+		extendVolume(layout, fixed, f)
 		targetInstances(layout, f)
 		ha.ExtendFaults(layout, f)
 	}
 	f.Aimed = strikeWriters
-	f.Config = append(f.Config, scenario.Dims(declare(readCluster))...)
+	f.Config = append(f.Config, scenario.Dims(declare(fixed, readCluster))...)
 	f.Marks = append(f.Marks, "cluster.decided", "cluster.opened", "cluster.renamed", "cluster.missed")
 	f.RequiredMarks = append(f.RequiredMarks, "cluster.decided", "cluster.missed", "cluster.opened", "cluster.renamed", "quorum.replica-dropped", "quorum.stopped")
 	if !uses.Has(scenario.Tables) {

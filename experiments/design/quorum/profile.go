@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/quorum/member"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -17,7 +18,7 @@ func volumeProfile(writers ...string) faults.Profile {
 				"quorum.took-over", "quorum.takeover-", "quorum.member-", "quorum.segment-moved", "quorum.replacement-failed",
 				"quorum.read-hedged", "quorum.read-again", "quorum.resent", "quorum.volume-grown", "quorum.found-more", "quorum.stopped",
 			}},
-			{Hosts: []string{"s1", "s2", "s3", "s4", "s5", "s6"}, WriteQuorum: 4, Marks: []string{"quorum.", "hotlog.", "blocks.", "backup."}},
+			{Hosts: []string{nodeName(1)}, Marks: []string{"quorum.", "hotlog.", "blocks.", "backup."}}, // see targetMembers
 			{Hosts: []string{"replica"}, Marks: []string{"replica.", "quorum.replica-began", "quorum.stream-broken"}},
 		},
 		Timeouts: []faults.Timeout{
@@ -37,22 +38,55 @@ func volumeProfile(writers ...string) faults.Profile {
 	}
 }
 
-// extendVolume extends the faults to the spare nodes, the storage monitors and the write quorum of a layout.
-func extendVolume(layout *scenario.Values, f *scenario.Faults) {
-	var s settings
-	readVolume(layout, &s)
-	f.TargetSpares(nodeName(1), s.quorum.Node.Nodes[6:], hotlogDisk, pagesDisk)
-	targetStorageMonitors(s.quorum.Rebuild, f)
+// targetMembers extends the faults to the nodes that have segments when a volume begins, and aims them at their quorums.
+func targetMembers(q *quorums, f *scenario.Faults) {
+	storage := &f.Profile.Roles[slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return slices.Contains(r.Hosts, nodeName(1)) })]
+	*storage = faults.Role{WriteQuorum: q.startNodes(), CanMissWrites: !q.overlap, Marks: storage.Marks}
+	f.Zones = append(zoneNames(q.zones), "app")
 
-	if scheme := s.quorum.Scheme; scheme.Size() == 6 {
-		storage := slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return slices.Contains(r.Hosts, nodeName(1)) })
-		f.Profile.Roles[storage].WriteQuorum = writeQuorum(scheme)
+	for i := range q.startNodes() {
+		name := nodeName(i + 1)
+		storage.Hosts = append(storage.Hosts, name)
+		if !slices.Contains(f.Hosts, name) {
+			f.Target(name, hotlogDisk, pagesDisk)
+			f.Markers = append(f.Markers, name)
+		}
+	}
+	if len(storage.Hosts) == q.scheme.Size() && !q.scheme.IsZoneAware() {
+		storage.WriteQuorum -= q.stopsWrites.smallest - 1
+		return // any so many hosts are a write quorum
+	}
+
+	// With more nodes than members, groups lie on different nodes. A commit may need a write quorum of each.
+	for _, set := range q.writes.minimal {
+		var hosts []string
+		for n := range member.Node(len(storage.Hosts)) {
+			if zone := q.scheme.ZoneOf(n); set.Has(q.slotOf(zone, int(n)/q.scheme.Zones())) {
+				hosts = append(hosts, storage.Hosts[n])
+			}
+		}
+		storage.WriteQuorum, storage.WriteQuorums = min(storage.WriteQuorum, len(hosts)), append(storage.WriteQuorums, hosts)
 	}
 }
 
-func singleWriterProfile() faults.Profile {
+// extendVolume extends the faults to the members, the spare nodes and the storage monitors of a layout.
+func extendVolume(layout *scenario.Values, fixed *quorums, f *scenario.Faults) {
+	s := settings{quorums: fixed}
+	readVolume(layout, &s)
+
+	targetMembers(s.quorums, f)
+	f.TargetSpares(nodeName(1), s.quorum.Node.Nodes[s.quorums.startNodes():], hotlogDisk, pagesDisk)
+	targetStorageMonitors(s.quorum.Rebuild, f)
+}
+
+func singleWriterProfile(fixed *quorums) faults.Profile {
+	config := []faults.Dim{faults.Vary(schemeKey, "full+tail", "full+tail", "3/4", "2/3", "3/3"), faults.Vary("quorum.nodes", "9", "12")}
+	if fixed != nil {
+		config = config[1:]
+	}
+
 	return volumeProfile("db").With(faults.Profile{
-		Config: []faults.Dim{faults.Vary("quorum.scheme", "full+tail", "full+tail", "3/4", "2/3", "3/3"), faults.Vary("quorum.nodes", "9", "12")},
+		Config: config,
 		Variants: []faults.Variant{ // membership changes all the time
 			{Config: []faults.KV{{Key: "quorum.move", Value: "5ms"}}},
 			{Config: []faults.KV{{Key: "quorum.rebalance", Value: "5ms"}}},

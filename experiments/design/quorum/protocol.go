@@ -26,6 +26,7 @@ type protocolChecker struct {
 	segments  *violation.First // the check of storage nodes
 	env       *scenario.Env
 	cfg       *quorum.Config
+	quorums   *quorums
 	numbers   map[host.Addr]member.Node
 	nodes     []*nodeChecker
 	volume    *volumeModel
@@ -39,13 +40,14 @@ type protocolChecker struct {
 	changedAt time.Duration
 }
 
-// newProtocolChecker returns nil outside checked runs. runNode and newWriter accept nil.
-func newProtocolChecker(env *scenario.Env, cfg *quorum.Config) *protocolChecker {
+// newProtocolChecker returns nil outside checked runs. watchNode and watchWriter accept nil.
+func newProtocolChecker(env *scenario.Env, s *settings) *protocolChecker {
 	if env.Mode != scenario.Checked {
 		return nil
 	}
-	c := &protocolChecker{First: violation.NewFirst(env, "quorums", "WAL record"), env: env, cfg: cfg, numbers: map[host.Addr]member.Node{}}
-	c.volume = newVolumeModel(c.First, cfg)
+	cfg := &s.quorum
+	c := &protocolChecker{First: violation.NewFirst(env, "quorums", "WAL record"), env: env, cfg: cfg, quorums: s.quorums, numbers: map[host.Addr]member.Node{}}
+	c.volume = newVolumeModel(c.First, s)
 	c.segments = violation.NewFirst(env, "segments", "acknowledgement")
 	for i, name := range cfg.Node.Nodes {
 		c.nodes = append(c.nodes, newNodeChecker(c, member.Node(i), name))
@@ -125,21 +127,19 @@ func lastEpoch(history []wire.Span) uint64 {
 	return history[len(history)-1].Epoch
 }
 
-// newWriter is quorum.NewWriter, with checks of the messages that it exchanges with storage nodes.
-func (c *protocolChecker) newWriter(m host.Machine, cfg quorum.Config) *quorum.Writer {
+// watchWriter returns a writer's machine with checks of the messages that it exchanges with storage nodes.
+func (c *protocolChecker) watchWriter(m host.Machine, writer *quorum.Writer, cfg *quorum.Config) host.Machine {
 	if c == nil {
-		return quorum.NewWriter(m, cfg)
+		return m
 	}
+
 	c.lookUpNodes(m)
-	w := &checkedWriter{Machine: m, checker: c, storagePort: c.port()}
-	if synced := cfg.Synced; synced != nil {
-		cfg.Synced = func(vdl wal.LSN) {
-			c.volume.confirm(m.Name(), w.history, vdl)
-			synced(vdl)
-		}
+	w, synced := &checkedWriter{Machine: m, checker: c, storagePort: c.port(), writer: writer}, cfg.Synced
+	cfg.Synced = func(vdl wal.LSN) {
+		c.volume.confirm(m.Name(), w.history, vdl)
+		synced(vdl)
 	}
-	w.writer = quorum.NewWriter(w, cfg)
-	return w.writer
+	return w
 }
 
 // checkedWriter is the machine of one writer.
@@ -224,7 +224,7 @@ func (w *checkedWriter) model(number uint32, status *quorum.GroupStatus) *groupM
 		w.groups = append(w.groups, nil)
 	}
 	if w.groups[number] == nil {
-		w.groups[number] = &groupModel{seen: *status, first: node.First(w.epoch), segments: make([]segmentAcks, len(w.checker.numbers))}
+		w.groups[number] = &groupModel{quorums: w.checker.quorums, seen: *status, first: node.First(w.epoch), segments: make([]segmentAcks, len(w.checker.numbers))}
 	}
 	return w.groups[number]
 }

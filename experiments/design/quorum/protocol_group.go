@@ -13,10 +13,10 @@ import (
 
 // groupModel is what the segments of one protection group have acknowledged to one writer.
 type groupModel struct {
+	quorums  *quorums
 	seen     quorum.GroupStatus // when it was last checked
 	first    wal.LSN            // of the writer's epoch; earlier WAL may have been acknowledged to earlier writers
 	segments []segmentAcks      // by node
-	scls     []wal.LSN          // scratch
 }
 
 // segmentAcks has the highest values that a node has acknowledged since it joined.
@@ -85,12 +85,12 @@ func (g *groupModel) checkPGCL(now *quorum.GroupStatus) error {
 // checkReadQuorums verifies that the members that lack durable WAL are not a read quorum (rule Q4).
 func (g *groupModel) checkReadQuorums(members *member.Group, durable wal.LSN) error {
 	// Quorums that do not overlap would fail here at the first commit. Such a run goes on until it loses one.
-	if !overlaps(members.Scheme) {
+	if !g.quorums.overlap {
 		return nil
 	}
 
 	lacks := func(n member.Node) bool { return g.segments[n].scl < durable }
-	if durable <= g.first || !isReadQuorum(members.Scheme, members.Sets[0], lacks) {
+	if durable <= g.first || !g.quorums.isRead(members.Sets[0], lacks) {
 		return nil
 	}
 	var names []string
@@ -107,16 +107,17 @@ func (g *groupModel) reached(members *member.Group, value func(segmentAcks) wal.
 	const top = ^wal.LSN(0)
 	reached := top
 	for _, set := range members.Sets {
-		allFull := top
-		g.scls = g.scls[:0]
-		for _, m := range set {
-			v := value(g.segments[m.Node])
-			if g.scls = append(g.scls, v); !m.Tail {
-				allFull = min(allFull, v)
+		var best wal.LSN
+		for _, write := range g.quorums.writes.minimal {
+			lowest := top
+			for slot, m := range set {
+				if write.Has(slot) {
+					lowest = min(lowest, value(g.segments[m.Node]))
+				}
 			}
+			best = max(best, lowest)
 		}
-		slices.Sort(g.scls)
-		reached = min(reached, max(allFull, g.scls[len(set)-writeQuorum(members.Scheme)]))
+		reached = min(reached, best)
 	}
 	return reached
 }

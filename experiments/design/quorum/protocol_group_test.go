@@ -21,7 +21,7 @@ func newTestModel(t *testing.T) (*groupModel, quorum.GroupStatus) {
 	members, err := member.New(member.FourOfSix, []member.Member{{Node: 0}, {Node: 1}, {Node: 2}, {Node: 3}, {Node: 4}, {Node: 5}})
 	require.NoError(t, err)
 	status := quorum.GroupStatus{Members: members, Proposed: members, Tail: testTail, PGCL: testFirst}
-	return &groupModel{seen: status, first: testFirst, segments: make([]segmentAcks, 7)}, status
+	return &groupModel{quorums: fourOfSix, seen: status, first: testFirst, segments: make([]segmentAcks, 7)}, status
 }
 
 func (g *groupModel) acknowledge(ack wire.Message, nodes ...member.Node) {

@@ -88,7 +88,7 @@ func (c *protocolChecker) checkPublication(by string, record *quorum.Register) {
 				c.Fail("%s published %s as a member of group %d before it had copied the WAL and the pages", by, c.nodes[m.Node].name, number)
 			}
 		}
-		if isReadQuorum(members.Scheme, members.Sets[0], func(n member.Node) bool { return slices.Contains(lacking, n) }) {
+		if c.quorums.isRead(members.Sets[0], func(n member.Node) bool { return slices.Contains(lacking, n) }) {
 			c.Fail("%s published membership %d of group %d, in which %s lack the durable WAL up to %v and form a read quorum", by, members.Epoch, number, listNodes(lacking), durable)
 		}
 	}

@@ -104,11 +104,11 @@ func (w *checkedWriter) checkVoters(group uint32, members *member.Group) {
 		}
 		return ok
 	}
-	if !isReadQuorum(members.Scheme, members.Sets[0], votes) {
+	if !c.quorums.isRead(members.Sets[0], votes) {
 		c.Fail("%s took over group %d without a read quorum: only %v have promised, may vote and have sent their WAL", w.Name(), group, voters)
 	}
 	for _, set := range members.Sets {
-		if !isReadQuorum(members.Scheme, set, func(n member.Node) bool { return answers[n].promised() }) {
+		if !c.quorums.isRead(set, func(n member.Node) bool { return answers[n].promised() }) {
 			c.Fail("%s took over group %d without promises from a read quorum of each set of membership %d", w.Name(), group, members.Epoch)
 		}
 	}
@@ -121,17 +121,17 @@ func (w *checkedWriter) checkVoters(group uint32, members *member.Group) {
 // knows of the group (rule V9), and that the floor releases only what nobody needs (G3).
 func (w *checkedWriter) checkAppend(m *wire.Message) {
 	c := w.checker
-	g, want := c.volume.group(m.Group), smallestWriteQuorum(c.volume.cfg.Scheme)
-	if got := g.installed[m.Epoch].count(); len(m.Body) > 0 && got < want {
-		c.Fail("%s sent WAL to group %d when %d of the %d required nodes had synced the history of epoch %d", w.Name(), m.Group, got, want, m.Epoch)
+	g := c.volume.group(m.Group)
+	if installed := g.installed[m.Epoch]; len(m.Body) > 0 && !c.quorums.canWrite(installed) {
+		c.Fail("%s sent WAL to group %d when %s had synced the history of epoch %d", w.Name(), m.Group, c.quorums.tooFew(installed), m.Epoch)
 	}
-	if got := g.knownTo.count(); len(m.Body) > 0 && got < want {
-		c.Fail("%s sent WAL to group %d when %d of the %d required nodes had synced that the group exists", w.Name(), m.Group, got, want)
+	if len(m.Body) > 0 && !c.quorums.canWrite(g.knownTo) {
+		c.Fail("%s sent WAL to group %d when %s had synced that the group exists", w.Name(), m.Group, c.quorums.tooFew(g.knownTo))
 	}
 	if m.Floor > m.VDL || m.VDL > c.volume.vdl {
 		c.Fail("%s sent floor %v and durable point %v, but the WAL is durable only up to %v", w.Name(), m.Floor, m.VDL, c.volume.vdl)
 	}
-	if c.volume.cfg.Scheme != member.FullAndTail || m.Epoch != w.epoch || int(m.Group) >= len(w.groups) || w.groups[m.Group] == nil {
+	if c.cfg.Scheme.Tails() == 0 || m.Epoch != w.epoch || int(m.Group) >= len(w.groups) || w.groups[m.Group] == nil {
 		return
 	}
 	status, _ := w.writer.Group(m.Group)

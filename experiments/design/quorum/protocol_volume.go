@@ -20,6 +20,7 @@ import (
 type volumeModel struct {
 	*violation.First
 	cfg         *quorum.Config
+	quorums     *quorums
 	groups      []*groupLog
 	unconfirmed []*entry
 	vdl         wal.LSN     // the highest that any writer has announced
@@ -59,14 +60,13 @@ type nodeSet uint64
 func (s nodeSet) has(n member.Node) bool { return s&(1<<n) != 0 }
 func (s nodeSet) count() int             { return bits.OnesCount64(uint64(s)) }
 
-func isReadQuorum(s member.Scheme, set []member.Member, has func(member.Node) bool) bool {
-	count, withPages := 0, false
-	for _, m := range set {
-		if has(m.Node) {
-			count, withPages = count+1, withPages || !m.Tail
+func nodesWhere(names []string, includes func(name string) bool) (s nodeSet) {
+	for n, name := range names {
+		if includes(name) {
+			s |= 1 << n
 		}
 	}
-	return withPages && count >= readQuorumSize(s)
+	return s
 }
 
 // survives reports whether a history keeps the record that ends at an LSN.
@@ -79,8 +79,8 @@ func survives(history []wire.Span, end wal.LSN) bool {
 	return end == 0
 }
 
-func newVolumeModel(check *violation.First, cfg *quorum.Config) *volumeModel {
-	return &volumeModel{First: check, cfg: cfg, extents: map[page.ID]uint32{}, truncated: map[page.Rel]wal.LSN{}}
+func newVolumeModel(check *violation.First, s *settings) *volumeModel {
+	return &volumeModel{First: check, cfg: &s.quorum, quorums: s.quorums, extents: map[page.ID]uint32{}, truncated: map[page.Rel]wal.LSN{}}
 }
 
 func (v *volumeModel) group(number uint32) *groupLog {
@@ -173,8 +173,8 @@ func (v *volumeModel) confirm(writer string, history []wire.Span, vdl wal.LSN) {
 func (v *volumeModel) confirmEntry(writer string, e *entry) {
 	v.Count(1)
 	g := v.group(e.group)
-	if got, want := e.syncedOn.count(), smallestWriteQuorum(v.cfg.Scheme); got < want {
-		v.Fail("%s counts %v as durable, but in group %d the record ending at %v is synced on %d of the %d required nodes", writer, v.vdl, e.group, e.end, got, want)
+	if !v.quorums.canWrite(e.syncedOn) {
+		v.Fail("%s counts %v as durable, but in group %d the record ending at %v is synced on %s", writer, v.vdl, e.group, e.end, v.quorums.tooFew(e.syncedOn))
 	}
 	if last := g.lastDurable(e.end); e.prev != last { // rule V3
 		v.Fail("in group %d the durable entry ending at %v follows %v, but the one before it ends at %v", e.group, e.end, e.prev, last)

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,6 +15,8 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/hotlog"
+	"tornpage/engine/quorum/member"
+	"tornpage/engine/quorum/node"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
@@ -21,7 +24,7 @@ import (
 	"tornpage/sim"
 )
 
-// zones are assigned to storage nodes in turn.
+// zones are assigned to database instances in turn.
 var zones = []string{"a", "b", "c"}
 
 const (
@@ -34,21 +37,21 @@ const (
 func nodeName(i int) string { return fmt.Sprintf("s%d", i) }
 
 // Design returns a single writer with replicas on a quorum volume.
-func Design() scenario.Design {
-	return scenario.Design{
+func Design() scenario.Design { return singleWriterDesign(nil) }
+
+func singleWriterDesign(fixed *quorums) scenario.Design {
+	return volumeDesign(scenario.Design{
 		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
-		Checks: volumeChecks, Marks: volumeMarks(),
-		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
-		ReadSettings: readAnySettings, IneffectiveSettings: IneffectiveSettings,
+		Faults:     func(uses scenario.Features) scenario.Faults { return singleWriterFaults(uses, fixed) },
 		RealSystem: longForkNote.Text,
 		ModelledOn: map[string]string{"quorum": "Aurora's storage"}, CellNotes: singleWriterNotes(),
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
-			return newVolume(env, readSettings(env.Values)).singleWriter(), checkRebuild(env)
+			return newVolume(env, readSettings(env.Values, fixed)).singleWriter(), checkRebuild(env)
 		},
 		Estimate: scenario.EstimateTerms{
 			Design: "quorum", Commit: scenario.PipelinedFlush, Roles: map[string]string{"s": "storage node", "store": "object store"},
 		},
-	}
+	}, fixed, readBackup)
 }
 
 var longForkNote = scenario.CellNote{Guarantees: scenario.ConsistentPrefix,
@@ -62,30 +65,55 @@ func singleWriterNotes() []scenario.CellNote {
 
 // volume is the state that the three designs share during one run.
 type volume struct {
-	env       *scenario.Env
-	settings  *settings
-	service   *service          // nil: latency is not checked
-	protocol  *protocolChecker  // nil outside checked runs
-	writer    *quorum.Writer    // of the single writer's current boot
-	settling  bool              // the check "quiet" is waiting, so no segment is moved
-	inspected bool              // the final audit of all copies has begun
-	copies    *checkers.Verdict // its result
+	env            *scenario.Env
+	settings       *settings
+	service        *service         // nil: latency is not checked
+	protocol       *protocolChecker // nil outside checked runs
+	isSingleWriter bool
+	writer         *quorum.Writer    // of the single writer's current boot
+	settling       bool              // the check "quiet" is waiting, so no segment is moved
+	inspected      bool              // the final audit of all copies has begun
+	copies         *checkers.Verdict // its result
 }
 
+// newVolume puts the checks into the volume's configuration, so that they
+// follow every writer and storage node that is made from it.
 func newVolume(env *scenario.Env, s *settings) *volume {
 	fitTimeouts(env, &s.quorum)
-	v := &volume{env: env, settings: s, service: newService(env, s.quorum.Node.Nodes), protocol: newProtocolChecker(env, &s.quorum)}
+	v := scenario.Shared[volume](env)
+	*v = volume{env: env, settings: s, service: newService(env, s), protocol: newProtocolChecker(env, s)}
+
+	s.quorum.Observe, s.quorum.Node.Observe, s.quorum.Node.NewPolicies = v.observeWriter, v.observeNode, env.NewPolicies
 	if v.service != nil {
 		v.protocol.diskWaits = &v.service.diskWaits
+		env.StorageWrappers = append(env.StorageWrappers, v.service.storage)
 	}
 	return v
 }
 
-// VolumeConfig returns the configuration with which Design's writer and replicas open the volume.
+func (v *volume) observeWriter(m host.Machine, w *quorum.Writer, cfg *quorum.Config) host.Machine {
+	if v.isSingleWriter && m.Name() == scenario.WriterName {
+		v.writer = w
+	}
+
+	synced := cfg.Synced
+	cfg.Synced = func(vdl wal.LSN) {
+		v.env.Recorder.Durable(vdl)
+		if synced != nil {
+			synced(vdl)
+		}
+	}
+	return v.protocol.watchWriter(m, w, cfg)
+}
+
+func (v *volume) observeNode(m host.Machine, cfg *node.Config) host.Machine {
+	return v.protocol.watchNode(v.service.node(m), cfg)
+}
+
+// VolumeConfig returns the configuration of the volume that a design of this package has built for the run.
+// It serves those who boot a writer or a storage node themselves, which then keeps its checks and policies.
 func VolumeConfig(env *scenario.Env) quorum.Config {
-	cfg := readSettings(env.Values).quorum
-	fitTimeouts(env, &cfg)
-	return cfg
+	return scenario.Shared[volume](env).settings.quorum
 }
 
 // fitTimeouts adapts the volume's timeouts to the mode and the hardware.
@@ -133,7 +161,7 @@ func fitRetry(env *scenario.Env, q *quorum.Config) {
 
 // topology returns the writers followed by the storage nodes.
 func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Topology {
-	env, cfg, scheme := v.env, v.settings.quorum.Node, v.settings.quorum.Scheme
+	env, cfg, scheme, quorums := v.env, v.settings.quorum.Node, v.settings.quorum.Scheme, v.settings.quorums
 	t := scenario.Topology{
 		Nodes: writers, WorkloadEnded: v.workloadEnded, Audit: v.auditCopies, Verdicts: v.verdicts, Availability: v.availability(),
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
@@ -149,14 +177,14 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	} else if env.Mode == scenario.Measured {
 		t.LaggingCopy = func(lsn wal.LSN) string { return v.writer.LaggingNode(lsn) }
 	}
-	t.WAL = scenario.SyncedOn(smallestWriteQuorum(scheme), hotlogDisk)
+	t.WAL = scenario.SyncedOn(quorums.writes.smallest, hotlogDisk)
 	t.WAL.Decode = hotlog.AppendBodies
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced, quorum.ErrStranded}
 	// A read quorum suffices, because the other nodes are refilled from it.
-	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: readQuorumSize(scheme), Copies: scheme.Size(),
+	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: quorums.reads.smallest, Copies: scheme.Size(),
 		Unused: cfg.Nodes[len(cfg.Nodes)-v.settings.quorum.Spares:]}}
 	for i, name := range cfg.Nodes {
-		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { v.protocol.runNode(v.service.node(env.Server(m)), cfg) }, hotlogDisk, pagesDisk))
+		t.Nodes = append(t.Nodes, env.StorageNode(name, scheme.ZoneOf(member.Node(i)), func(m host.Machine) { node.Run(env.Server(m), cfg) }, hotlogDisk, pagesDisk))
 	}
 	v.addStorageMonitors(&t)
 	return t
@@ -164,6 +192,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 
 func (v *volume) singleWriter() scenario.Topology {
 	env, s := v.env, v.settings
+	v.isSingleWriter = true
 	t := v.topology(replicaName, env.ComputeNode(scenario.WriterName, "a", v.bootWriter))
 	t.Guarantees |= scenario.MonotonicReplicas // clients use one replica, which resumes at the writer's durable point
 	if s.backup {
@@ -190,19 +219,17 @@ func objectStore(env *scenario.Env, name, zone string, boot func(host.Machine)) 
 
 func (v *volume) bootWriter(m host.Machine) {
 	v.env.Writer(m, recoveredMark, func(m host.Machine, e *compute.Engine) engine.Storage {
-		cfg := v.settings.quorum
-		cfg.Synced = v.env.Recorder.Durable
-		v.writer = v.protocol.newWriter(m, cfg)
-		if cfg.Rebuild > 0 {
-			v.writer.OnStop(e.Stop)
+		w := quorum.NewWriter(m, v.settings.quorum)
+		if v.settings.quorum.Rebuild > 0 {
+			w.OnStop(e.Stop)
 		}
 		if v.settings.move > 0 {
-			m.Go("mover", func() { v.moveSegments(m, v.writer) })
+			m.Go("mover", func() { v.moveSegments(m, w) })
 		}
 		if v.settings.rebalance > 0 {
-			m.Go("rebalancer", func() { v.rebalance(m, v.writer) })
+			m.Go("rebalancer", func() { v.rebalance(m, w) })
 		}
-		return v.service.storage(m, v.writer)
+		return w
 	})
 }
 
@@ -252,9 +279,8 @@ func (v *volume) bootReplica(m host.Machine) {
 	v.env.Server(m).Exit(v.env.Replica(m, v.service.follower(m, f)))
 }
 
-func singleWriterFaults(uses scenario.Features) scenario.Faults {
-	f := volumeFaults(uses, scenario.WriterName, replicaName)
-	f.Profile = singleWriterProfile()
+func singleWriterFaults(uses scenario.Features, fixed *quorums) scenario.Faults {
+	f := volumeFaults(uses, fixed, singleWriterProfile(fixed), scenario.WriterName, replicaName)
 	if uses.Has(scenario.Tables) {
 		f.Marks = slices.DeleteFunc(f.Marks, func(m string) bool { return m == "heap.pruned" })
 	} else {
@@ -263,24 +289,26 @@ func singleWriterFaults(uses scenario.Features) scenario.Faults {
 	return f
 }
 
-// volumeFaults targets the given servers, the clients and six storage nodes.
-func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults) {
+// volumeFaults targets the given servers, the clients and the storage nodes that are no spares.
+func volumeFaults(uses scenario.Features, fixed *quorums, profile faults.Profile, servers ...string) (f scenario.Faults) {
 	budget := faults.QuorumBudget()
 	for _, store := range []string{storeName, farStoreName, metadataName} {
 		budget.Reliable = append(budget.Reliable, scenario.MachineOf(store)+"/"+storeDisk)
 	}
 	f.Budget, f.Kinds, f.Hub = &budget, faults.Kinds(), scenario.WriterName
-	f.Zones, f.Markers = []string{"a", "b", "c", "app"}, slices.Clone(servers)
+	f.Profile, f.Markers = profile, slices.Clone(servers)
 	for _, name := range servers {
 		f.Target(name)
 	}
 	f.TargetClients()
-	for i := range 6 {
-		f.Target(nodeName(i+1), hotlogDisk, pagesDisk)
-		f.Markers = append(f.Markers, nodeName(i+1))
+	targetMembers(cmp.Or(fixed, fourOfSix), &f)
+
+	f.Layouts = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout}
+	if fixed == nil {
+		f.Layouts = append(f.Layouts, faults.Dim{Key: schemeKey})
 	}
-	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout, {Key: schemeKey}}, extendVolume
-	f.Config = scenario.Dims(scenario.Common("pool.lasting"), declare(readVolume),
+	f.Extend = func(layout *scenario.Values, f *scenario.Faults) { extendVolume(layout, fixed, f) }
+	f.Config = scenario.Dims(scenario.Common("pool.lasting"), declare(fixed, readVolume),
 		scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Marks = []string{"quorum.promised", "quorum.installed", "quorum.coalesced", "quorum.log-dropped", "quorum.gap", "quorum.gossip-filled",
 		recoveredMark, "buffer.evicted", "heap.pruned", "commit.grouped"}

@@ -70,8 +70,10 @@ func (v *volume) addStorageMonitors(t *scenario.Topology) {
 	}))
 	for _, name := range storageMonitors {
 		t.Nodes = append(t.Nodes, env.StorageNode(name, controlZone, func(m host.Machine) {
-			monitor := quorum.Monitor{Config: cfg, NewWriter: v.protocol.newWriter}
-			monitor.Report = func(e quorum.RebuildEvent) { env.Recorder.Narrative.Intervened(name, describeRebuild(e, cfg.Scheme)) }
+			monitor := quorum.Monitor{Config: cfg}
+			monitor.Report = func(e quorum.RebuildEvent) {
+				env.Recorder.Narrative.Intervened(name, describeRebuild(e, v.settings.quorums.reads.smallest))
+			}
 			monitor.Run(env.Server(m))
 		}))
 	}
@@ -81,7 +83,7 @@ func (v *volume) addStorageMonitors(t *scenario.Topology) {
 // Other plans need no time for a rebuild, and keep the usual limits.
 func (v *volume) hasOutageOf(length time.Duration) bool {
 	isStorage := func(name string) bool {
-		return slices.Contains(zones, name) ||
+		return slices.Contains(zoneNames(v.settings.quorums.zones), name) ||
 			slices.ContainsFunc(v.settings.quorum.Node.Nodes, func(n string) bool { return name == n || name == scenario.MachineOf(n) })
 	}
 
@@ -91,9 +93,9 @@ func (v *volume) hasOutageOf(length time.Duration) bool {
 	})
 }
 
-// describeRebuild says what a storage monitor did, with the details after a colon.
-func describeRebuild(e quorum.RebuildEvent, scheme member.Scheme) string {
-	copies, spares, needed := listNodes(e.Copies), listNodes(e.Spares), readQuorumSize(scheme)
+// describeRebuild says what a storage monitor did, with the details after a colon. needed is the smallest read quorum.
+func describeRebuild(e quorum.RebuildEvent, needed int) string {
+	copies, spares := listNodes(e.Copies), listNodes(e.Spares)
 
 	switch {
 	case e.Step == quorum.RebuildBegun:

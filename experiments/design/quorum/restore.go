@@ -35,22 +35,19 @@ func copyName(i int) string { return fmt.Sprintf("r%d", i) }
 // Restore returns the single-writer design with a continuous backup, which is
 // restored to random points in time and checked.
 func Restore() scenario.Design {
-	return scenario.Design{
+	return volumeDesign(scenario.Design{
 		Name: "restore", About: "quorum storage with continuous backup and point-in-time restore (Aurora)",
-		Checks: append([]scenario.Check{
+		Checks: []scenario.Check{
 			{Name: "restore", Rule: "a restore equals the database at the chosen point", Violation: "The restore did not reproduce the database at the chosen point."},
 			{Name: "restored pages", Rule: "a restored volume has every page as it was at the chosen point", Violation: "The restored volume has a wrong page."},
-		}, volumeChecks...),
-		Marks:  volumeMarks(),
-		Offers: scenario.ComputeFeatures, Restores: true, Settings: volumeSettings(readBackup, readRestore),
-		Faults: restoreFaults, Build: buildRestore,
-		ReadSettings: readAnySettings, IneffectiveSettings: IneffectiveSettings,
+		},
+		Restores: true, Faults: restoreFaults, Build: buildRestore,
 		ModelledOn: map[string]string{"restore": "Aurora's storage and backups"}, CellNotes: singleWriterNotes(),
-	}
+	}, nil, readBackup, readRestore)
 }
 
 func buildRestore(env *scenario.Env) (scenario.Topology, error) {
-	s := readSettings(env.Values)
+	s := readSettings(env.Values, nil)
 	n := &s.quorum.Node
 	n.Backup.Service, n.Backup.Prefix = objects.Config{Server: storeName}, backupOf
 	if s.backup = env.Mode&(scenario.Measured|scenario.Served) != 0; s.backup { // measure the backup's cost; nothing is restored
@@ -85,11 +82,12 @@ func newRestorer(env *scenario.Env, s *settings) *restorer {
 		state: checkers.Verdict{Check: "restore", Result: checkers.Holds}}
 	l.cfg.Spares, l.cfg.Node.Nodes, l.cfg.Node.Backup.Prefix = 0, nil, "copy"
 	l.cfg.Rebuild, l.cfg.Node.Register = 0, objects.Config{}
+	l.cfg.Observe, l.cfg.Node.Observe = nil, nil // the protocol's checks model the first volume
 	if s.region {
 		l.cfg.Node.Backup.Service.Server = farStoreName
 	}
 	l.wrongClock = slices.ContainsFunc(env.Plan.Steps, func(s faults.Step) bool { _, is := s.Action.(faults.Clock); return is })
-	for i := range 6 {
+	for i := range s.quorums.startNodes() {
 		l.cfg.Node.Nodes = append(l.cfg.Node.Nodes, copyName(i+1))
 	}
 	return l
@@ -118,11 +116,12 @@ func (l *restorer) nodes() []scenario.Node {
 }
 
 func restoreFaults(uses scenario.Features) scenario.Faults {
-	f := singleWriterFaults(uses)
+	f := singleWriterFaults(uses, nil)
 	f.Profile = restoreProfile()
+	targetMembers(fourOfSix, &f)
 	f.Target(storeName)
 	f.Markers = append(f.Markers, storeName)
-	f.Config = append(f.Config, scenario.Dims(declare(readBackup, readRestore))...)
+	f.Config = append(f.Config, scenario.Dims(declare(nil, readBackup, readRestore))...)
 	f.Marks = append(f.Marks, "backup.staged", "backup.snapshot", "backup.looked", "backup.thinning", "objects.put")
 	f.RequiredMarks = append(f.RequiredMarks,
 		"backup.looked", "backup.pinned", "backup.snapshot", "backup.staged", "backup.thinned", "backup.thinning",

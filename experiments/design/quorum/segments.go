@@ -57,19 +57,20 @@ func (n *nodeChecker) fail(format string, args ...any) {
 	}
 }
 
-// runNode is node.Run under the check "segments".
-func (c *protocolChecker) runNode(m host.Machine, cfg node.Config) {
-	if c != nil {
-		c.lookUpNodes(m)
-		n := c.nodes[slices.Index(cfg.Nodes, m.Name())]
-		cfg.Observer = new(node.Observer)
-		if pages := c.env.Recorder.Narrative.Pages(); pages.IsDetailed() {
-			cfg.VersionStored = pages.Stored
-		}
-		gaps := gapWatcher{log: c.env.Recorder.Narrative, node: m.Name(), observer: cfg.Observer}
-		m = &checkedNode{Machine: n.attach(m), n: n, gaps: gaps, observer: cfg.Observer, storagePort: c.port(), doubtful: map[uint64]wire.Message{}}
+// watchNode returns a storage node's machine under the check "segments".
+func (c *protocolChecker) watchNode(m host.Machine, cfg *node.Config) host.Machine {
+	if c == nil {
+		return m
 	}
-	node.Run(m, cfg)
+
+	c.lookUpNodes(m)
+	n := c.nodes[slices.Index(cfg.Nodes, m.Name())]
+	cfg.Observer = new(node.Observer)
+	if pages := c.env.Recorder.Narrative.Pages(); pages.IsDetailed() {
+		cfg.VersionStored = pages.Stored
+	}
+	gaps := gapWatcher{log: c.env.Recorder.Narrative, node: m.Name(), observer: cfg.Observer}
+	return &checkedNode{Machine: n.attach(m), n: n, gaps: gaps, observer: cfg.Observer, storagePort: c.port(), doubtful: map[uint64]wire.Message{}}
 }
 
 // checkedNode is the machine of one boot of a storage node.
@@ -249,7 +250,7 @@ func (m *checkedNode) recalled(from member.Node, in *wire.Message) {
 	}
 	r.complete = !r.volumeExists && r.answered.count() == len(c.nodes)-1
 	for _, config := range append([][]byte{in.Config}, c.groupZero...) {
-		if g, _, err := member.Decode(config); err == nil && isReadQuorum(g.Scheme, g.Sets[0], r.knowing.has) {
+		if g, _, err := member.Decode(config); err == nil && c.quorums.isRead(g.Sets[0], r.knowing.has) {
 			r.complete = true
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"tornpage/engine"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
-	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/timing"
@@ -23,7 +22,8 @@ import (
 // whenever a write quorum of nodes is healthy.
 type service struct {
 	env     *scenario.Env
-	nodes   []string     // the storage nodes
+	nodes   []string // the storage nodes
+	quorums *quorums
 	watches []*stopwatch // one per boot
 	writer  *stopwatch   // of the newest writer
 	ended   bool         // the workload is over; later calls are not checked
@@ -35,11 +35,11 @@ type service struct {
 
 // newService returns nil outside checked runs, and on disks with a low IOPS
 // limit, where every node waits once the limit is reached.
-func newService(env *scenario.Env, nodes []string) *service {
+func newService(env *scenario.Env, s *settings) *service {
 	if budget := env.Settings.Disk.Profile.WriteIOPS; env.Mode != scenario.Checked || 0 < budget && budget < leastBudget {
 		return nil
 	}
-	return &service{env: env, nodes: nodes, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
+	return &service{env: env, nodes: s.quorum.Node.Nodes, quorums: s.quorums, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
 }
 
 const (
@@ -91,11 +91,8 @@ type timedFollower struct {
 	*stopwatch
 }
 
-// storage times that of one more boot of a writer. s may be nil.
-func (s *service) storage(m host.Machine, st engine.Storage) engine.Storage {
-	if s == nil {
-		return st
-	}
+// storage times that of one more boot of a writer.
+func (s *service) storage(_ *scenario.Env, m host.Machine, st engine.Storage) engine.Storage {
 	if s.writer != nil { // it is about to be fenced, and may learn of that late
 		s.writer.stop()
 	}
@@ -283,7 +280,7 @@ func (t timedFollower) Size(r page.Rel, at wal.LSN) (uint32, error) {
 // verdict compares the calls with what is owed. Where as many nodes are unhealthy as a write can
 // do without, it waits for all others, and so for the slowest answer of a healthy disk;
 // with one more at hand it does not, unless that node is in a slow sync too.
-func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Profile) checkers.Verdict {
+func (s *service) verdict(disk simdisk.Profile) checkers.Verdict {
 	bound := serviceBound * time.Duration(s.env.Hardware.NetworkSlowdown())
 	bound = max(bound, 4*(disk.Write.Mean()+disk.Barrier.Mean())) // a write may wait for two syncs, and for seeks
 	bound += timing.CPUDelay(s.env)
@@ -291,7 +288,7 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 	slowest := disk.Write.Longest() + disk.Barrier.Longest()
 	calls := 0
 	for _, w := range s.watches {
-		owed := s.owed(w.process, dispensable(scheme), nodes, nil)
+		owed := s.owed(w.process, 0, nil)
 		for _, at := range w.started {
 			if slices.ContainsFunc(owed, func(o checkers.Span) bool { return o.From <= at && at < o.Until }) {
 				calls++
@@ -299,7 +296,7 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 		}
 
 		if len(w.long) > 0 && v.Green() {
-			v = s.checkCalls(w.long, s.owed(w.process, dispensable(scheme)-1, nodes, s.slowSyncs), bound)
+			v = s.checkCalls(w.long, s.owed(w.process, 1, s.slowSyncs), bound)
 		}
 		if len(w.long) > 0 && v.Green() {
 			v = s.checkCalls(w.long, owed, bound+slowest)
@@ -326,11 +323,11 @@ func (s *service) checkCalls(calls []longCall, owed []checkers.Span, bound time.
 	return v
 }
 
-// owed are the times at which who asks is well, and no more nodes are unhealthy than a write can
-// do without. One further node may be in a slow sync.
-func (s *service) owed(asks string, spare int, nodes []string, slowSyncs map[string][]checkers.Span) (owed []checkers.Span) {
+// owed are the times at which who asks is well, and the quorums could do without reserve
+// more nodes than are unhealthy. So many may be in a slow sync.
+func (s *service) owed(asks string, reserve int, slowSyncs map[string][]checkers.Span) (owed []checkers.Span) {
 	times, unhealthy := []time.Duration{0, faults.Never}, map[string][]checkers.Span{}
-	for _, p := range append([]string{asks}, nodes...) {
+	for _, p := range append([]string{asks}, s.nodes...) {
 		unhealthy[p] = s.unhealthySpans(p)
 		for _, sp := range slices.Concat(unhealthy[p], slowSyncs[s.env.World.MachineOf(p)]) {
 			times = append(times, sp.From, sp.Until)
@@ -338,7 +335,7 @@ func (s *service) owed(asks string, spare int, nodes []string, slowSyncs map[str
 	}
 	slices.Sort(times)
 	for i, t := range times[:len(times)-1] {
-		if t == times[i+1] || !s.well(asks, t, spare, nodes, unhealthy, slowSyncs) {
+		if t == times[i+1] || !s.well(asks, t, reserve, unhealthy, slowSyncs) {
 			continue
 		}
 		if n := len(owed); n > 0 && owed[n-1].Until == t {
@@ -350,16 +347,12 @@ func (s *service) owed(asks string, spare int, nodes []string, slowSyncs map[str
 	return owed
 }
 
-func (s *service) well(asks string, at time.Duration, spare int, nodes []string, unhealthy, slowSyncs map[string][]checkers.Span) bool {
-	down, slow := 0, 0
-	for _, n := range nodes {
-		if covers(unhealthy[n], at) {
-			down++
-		} else if covers(slowSyncs[s.env.World.MachineOf(n)], at) {
-			slow++
-		}
-	}
-	return down <= spare && down+slow <= spare+1 && !covers(unhealthy[asks], at)
+func (s *service) well(asks string, at time.Duration, reserve int, unhealthy, slowSyncs map[string][]checkers.Span) bool {
+	down := nodesWhere(s.nodes, func(n string) bool { return covers(unhealthy[n], at) })
+	slow := nodesWhere(s.nodes, func(n string) bool { return covers(slowSyncs[s.env.World.MachineOf(n)], at) })
+
+	q := s.quorums
+	return q.shortfall(q.stopsService, down) > reserve && q.shortfall(q.stopsService, down|slow) > 0 && !covers(unhealthy[asks], at)
 }
 
 // unhealthySpans returns a process's faults, each with the time to recover from it. A page

@@ -13,6 +13,7 @@ import (
 
 // settings configure the three designs of this package.
 type settings struct {
+	quorums   *quorums
 	quorum    quorum.Config
 	cluster   cluster.Config // of the design failover
 	replicas  int
@@ -23,8 +24,9 @@ type settings struct {
 	region    bool          // restores read a copy of the backup in another region
 }
 
-func readSettings(v *scenario.Values) *settings {
-	s := &settings{}
+// readSettings takes the quorums from quorum.scheme, unless a System has fixed them.
+func readSettings(v *scenario.Values, fixed *quorums) *settings {
+	s := &settings{quorums: fixed}
 	readVolume(v, s)
 	readBackup(v, s)
 	readRestore(v, s)
@@ -32,12 +34,10 @@ func readSettings(v *scenario.Values) *settings {
 	return s
 }
 
-// readAnySettings implements Design.ReadSettings.
-func readAnySettings(v *scenario.Values) any { return readSettings(v) }
-
 // declare lists the settings that the readers ask for.
-func declare(readers ...func(*scenario.Values, *settings)) []scenario.Setting {
+func declare(fixed *quorums, readers ...func(*scenario.Values, *settings)) []scenario.Setting {
 	return scenario.Declare(func(v *scenario.Values) (s settings) {
+		s.quorums = fixed
 		for _, read := range readers {
 			read(v, &s)
 		}
@@ -45,18 +45,22 @@ func declare(readers ...func(*scenario.Values, *settings)) []scenario.Setting {
 	})
 }
 
-func volumeSettings(more ...func(*scenario.Values, *settings)) []scenario.Setting {
-	return slices.Concat(declare(readVolume), declare(more...), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
+// volumeDesign adds what the three designs have in common to d. more reads its further settings.
+func volumeDesign(d scenario.Design, fixed *quorums, more ...func(*scenario.Values, *settings)) scenario.Design {
+	d.Offers, d.Marks, d.Checks = scenario.ComputeFeatures, volumeMarks(), slices.Concat(d.Checks, volumeChecks)
+	d.Settings = slices.Concat(declare(fixed, readVolume), declare(fixed, more...), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
 		scenario.RoleSettings("storage", hotlogDisk, pagesDisk))
-}
 
-// IneffectiveSettings describes the volume's settings that do nothing without another one.
-func IneffectiveSettings(v *scenario.Values) []string {
-	const segmentsPerGroup = 6
-	if s := readSettings(v); s.rebalance > 0 && len(s.quorum.Node.Nodes) <= segmentsPerGroup {
-		return []string{"quorum.rebalance has no effect, because there is no node to move a segment to; set quorum.spares=3"}
+	d.ReadSettings = func(v *scenario.Values) any { return readSettings(v, fixed) }
+	d.Facts = func(v *scenario.Values) []scenario.Fact { return readSettings(v, fixed).quorums.facts() }
+	d.CanMissCommits = func(v *scenario.Values) bool { return !readSettings(v, fixed).quorums.overlap }
+	d.IneffectiveSettings = func(v *scenario.Values) []string {
+		if s := readSettings(v, fixed); s.rebalance > 0 && len(s.quorum.Node.Nodes) <= s.quorums.startNodes() {
+			return []string{"quorum.rebalance has no effect, because there is no node to move a segment to; set quorum.spares=3"}
+		}
+		return nil
 	}
-	return nil
+	return d
 }
 
 // readVolume reads the volume's settings. Measured runs have Aurora's 10 GiB
@@ -64,13 +68,18 @@ func IneffectiveSettings(v *scenario.Values) []string {
 func readVolume(v *scenario.Values, s *settings) {
 	tuning := func(key, help string) scenario.Field { return v.Config("quorum."+key, help).Runtime() }
 	layout := func(key, help string) scenario.Field { return v.Config("quorum."+key, help) }
-	s.quorum = quorum.Config{Zones: len(zones), Writers: []string{scenario.WriterName}}
+	s.quorum = quorum.Config{Writers: []string{scenario.WriterName}}
 	q, n := &s.quorum, &s.quorum.Node
-	q.Scheme = readScheme(v)
+	if s.quorums == nil {
+		s.quorums = readScheme(v)
+	}
+	q.Scheme = s.quorums.scheme
 	q.Unacknowledged = int(tuning("unacknowledged", "WAL that may await its write quorum").Draw("4KiB", "64KiB", "1MiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
 	s.replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
-	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(3, 0, 54))
-	nodes := max(int(layout("nodes", "storage nodes, spares included; never fewer than six plus the spares").Sometimes("9", "12").Int(6, 6, 60)), 6+q.Spares)
+	const maxNodes = 60
+	start := s.quorums.startNodes()
+	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(int64(max(3, q.Scheme.Zones())), 0, int64(maxNodes-start)))
+	nodes := max(int(layout("nodes", "storage nodes, spares included; never fewer than the members and the spares").Sometimes("9", "12").Int(6, 6, maxNodes)), start+q.Spares)
 	s.move = tuning("move", "interval between segment moves; 0: never").Draw("0s", "60ms").Duration(0, 0, 24*time.Hour)
 	s.rebalance = tuning("rebalance", "interval at which a segment may move off the slowest node, to a spare in its zone; 0: never").
 		Sometimes("20ms").Duration(0, 0, 24*time.Hour)

@@ -84,7 +84,7 @@ at 149ms for 3ms kill db
 }
 
 func TestInvalidQuorumScheme(t *testing.T) {
-	for scheme, want := range map[string]string{"7/6": "1 to 6", "4/6+read0": "1 to 6", "5/9": "3 to 6 copies", "most": "such as 4/6"} {
+	for scheme, want := range map[string]string{"7/6": "1 to 6", "4/6+read0": "1 to 6", "7/13": "3 to 12 copies", "most": "such as 4/6"} {
 		_, plan := parsePlan(t, "scenario quorum/register\nconfig quorum.scheme="+scheme+"\nseed 1\n")
 		_, err := experiments.Run(plan, run.Options{})
 		require.ErrorContains(t, err, want)

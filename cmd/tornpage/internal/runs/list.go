@@ -27,13 +27,14 @@ type settingJSON struct {
 }
 
 type ScenarioJSON struct {
-	Name   string        `json:"name"`
-	About  string        `json:"about"`
-	Params []settingJSON `json:"params"`
-	Config []settingJSON `json:"config"`
-	Budget []string      `json:"budget"`
-	Must   []string      `json:"marks"`
-	Names  *namesJSON    `json:"names,omitempty"` // only if one scenario is listed
+	Name   string          `json:"name"`
+	About  string          `json:"about"`
+	Params []settingJSON   `json:"params"`
+	Config []settingJSON   `json:"config"`
+	Budget []string        `json:"budget"`
+	Must   []string        `json:"marks"`
+	Names  *namesJSON      `json:"names,omitempty"` // only if one scenario is listed
+	Facts  []scenario.Fact `json:"facts,omitempty"` // likewise
 }
 
 func ListCommand(a *app.App) *cobra.Command {
@@ -97,11 +98,20 @@ func listOne(a *app.App, sc experiments.Scenario, f *runFlags, all bool) error {
 	if j.Names, err = namesOf(sc, p); err != nil {
 		return err
 	}
+	if facts := sc.Design().Facts; facts != nil {
+		j.Facts = facts(scenario.NewValues(p, nil))
+	}
 	if a.JSON {
 		return listJSON(a, j)
 	}
 
 	fmt.Fprintf(a.Out, "%s\n  %s\n\n", a.Paint(app.Green, j.Name), j.About)
+	for _, fact := range j.Facts {
+		fmt.Fprintf(a.Out, "  %-31s%s\n", fact.Name+":", fact.Value)
+	}
+	if len(j.Facts) > 0 {
+		fmt.Fprintln(a.Out)
+	}
 	j.Names.print(a, j.Must)
 	printTolerated(a, j.Budget)
 	if all {

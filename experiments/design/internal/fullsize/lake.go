@@ -8,7 +8,7 @@ import (
 // NewLakePolicy returns a pageserver's policy that shows the user's the full-size server. All copies of a page have the same chain.
 func NewLakePolicy(env *scenario.Env, newPolicy func(*scenario.Env) config.ImagePolicy) config.ImagePolicy {
 	view := newView(env)
-	policy := ForbidBlocking(env, "the pageserver's policy", newPolicy(view.Env))
+	policy := scenario.ForbidBlocking(env, "the pageserver's policy", newPolicy(view.Env))
 	if view.factor == 1 || policy == nil {
 		return policy
 	}
