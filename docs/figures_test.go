@@ -161,8 +161,8 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 			e.args = append(e.args, "--json")
 		}
 		program := binary
-		if strings.HasPrefix(o.Command, "./ideas ") {
-			program = buildIdeas(t)
+		if example, _, _ := strings.Cut(o.Command, " "); strings.HasPrefix(example, "./") {
+			program = goBuild(t, "../experiments/examples", example)
 		}
 		stdout, stderr, code := e.execute(t.Context(), t, program, dir)
 		// An experiment with a large error, and a hunt or replay with a failed check, exit with 1. Those are results too.

@@ -25,8 +25,6 @@ func goBuild(t *testing.T, dir string, sources ...string) string {
 	return binary
 }
 
-func buildIdeas(t *testing.T) string { return goBuild(t, "../experiments/examples", "./ideas") }
-
 // runOnPage runs the commands of prototyping.md that begin with a prefix, and returns the last one's output.
 func runOnPage(t *testing.T, binary, dir, name, prefix string) (out []byte) {
 	for line := range strings.Lines(readPages(t)[prototypingPage]) {
@@ -48,6 +46,16 @@ func TestPrototypingShowsTheExample(t *testing.T) {
 	source, err := os.ReadFile("../experiments/examples/ideas/nth.go")
 	require.NoError(t, err)
 	require.Contains(t, readPages(t)[prototypingPage], strings.ReplaceAll(string(source), "\r", ""))
+}
+
+// The package of the examples hunts them.
+func TestProtocolsShowsTheExamples(t *testing.T) {
+	page := readPages(t)[filepath.Join("docs", "protocols.md")]
+	blocks := codeBlock.FindAllStringSubmatch(page, -1)
+	require.Equal(t, readText(t, "../experiments/examples/protocols/nearest.go"), blocks[0][2])
+
+	system := strings.ReplaceAll(readText(t, "../experiments/examples/protocols/twozones.go"), "\n\t", "\n")
+	require.Contains(t, system, blocks[len(blocks)-1][2])
 }
 
 // TestPagesShowTestedCode requires the first test of the README and of the guide to plaingo to be one that other tests run.

@@ -53,8 +53,11 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 	return trial, err
 }
 
-// overwritesPages reports whether the arm has data files that are written in place. A user's design is assumed to.
-func (a *Arm) overwritesPages() bool { return a.run.WritesPages() || a.outside() }
+// overwritesPages reports whether the arm has data files that are written in place. A user's design is
+// assumed to, unless it is built on storage that only appends.
+func (a *Arm) overwritesPages() bool {
+	return a.run.WritesPages() || a.outside() && !a.run.Has("quorum.spares") && !a.run.Has("lake.shards")
+}
 
 // aimedAttempts returns how often a trial is repeated at most. Many syncs of a relation file
 // find it clean, and runs of the local storage are cheap.

@@ -1,22 +1,32 @@
 package main
 
 import (
+	"time"
+
 	"tornpage/engine/host"
 	"tornpage/engine/policy"
 	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/scenario"
 )
 
-// nearest reads pages in the reader's own zone, even if those nodes are slow. Only a hedged read leaves it.
+func readHedge(v *scenario.Values) time.Duration {
+	return v.Config("nearest.hedge", "wait before a read asks another copy").Runtime().Duration(2*time.Millisecond, 0, time.Second)
+}
+
+// nearestCopy leaves the reader's zone only when every copy there has been asked.
+func nearestCopy(copies []policy.Copy) policy.Copy {
+	if local := policy.Local(copies); len(local) > 0 {
+		copies = local
+	}
+	return policy.Fastest(copies)
+}
+
 func nearest() scenario.Design {
-	d := scenario.WithPolicies(quorum.Design(), func(*scenario.Env, host.Machine) policy.Set {
-		return policy.Set{ReadFrom: func(copies []policy.Copy) policy.Copy {
-			if local := policy.Local(copies); len(local) > 0 {
-				copies = local
-			}
-			return policy.Fastest(copies)
-		}}
+	d := scenario.WithPolicies(quorum.Design(), func(env *scenario.Env, _ host.Machine) policy.Set {
+		hedge := readHedge(env.Values)
+		return policy.Set{ReadFrom: nearestCopy, HedgeDelay: func(policy.Copy) time.Duration { return hedge }}
 	})
 	d.Name, d.About = "nearest", "a page read asks the copies in its own zone first"
+	d.Settings = append(d.Settings, scenario.Declare(readHedge)...)
 	return d
 }

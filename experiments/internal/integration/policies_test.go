@@ -21,9 +21,11 @@ import (
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func withRegister(t require.TestingT, d scenario.Design) experiments.Scenario {
@@ -31,6 +33,14 @@ func withRegister(t require.TestingT, d scenario.Design) experiments.Scenario {
 	sc, err := experiments.Compose(d, register.Workload())
 	require.NoError(t, err)
 	return sc
+}
+
+func runHuntSeed(t require.TestingT, sc experiments.Scenario, seed uint64) *run.Result {
+	plan, err := search.Hunt{Scenario: sc.Harness(), Strategy: search.Correlated{}}.Plan(seed)
+	require.NoError(t, err)
+	r, err := sc.Run(plan, run.Options{})
+	require.NoError(t, err)
+	return r
 }
 
 func withFixedPolicies(d scenario.Design, p policy.Set) scenario.Design {
@@ -76,8 +86,7 @@ func TestRandomPoliciesAreSafe(t *testing.T) {
 			return p
 		}))
 
-		r, err := sc.Run(sc.Plan(rapid.Uint64Range(1, 1e6).Draw(t, "seed")), run.Options{})
-		require.NoError(t, err)
+		r := runHuntSeed(t, sc, rapid.Uint64Range(1, 1e6).Draw(t, "seed"))
 		require.NotEmpty(t, r.History.Ops)
 		for _, v := range r.Verdicts {
 			if !slices.Contains(liveness, v.Check) && !v.Evidence.TimedOut {
@@ -149,4 +158,27 @@ func TestRebuiltRolesKeepTheirChecks(t *testing.T) {
 		return r.Verdicts
 	}
 	require.Equal(t, verdicts(quorum.Design()), verdicts(rebuilt))
+}
+
+// The writes of the last two systems meet each other, so only commits just before a crash can be lost.
+func TestHuntsFindWhatDisjointQuorumsLose(t *testing.T) {
+	testtier.FullOnly(t)
+	inZones := func(copies, zones int) func(quorum.Members) bool {
+		return func(m quorum.Members) bool { return m.ZonesWith(copies) >= zones }
+	}
+	atLeast := func(n int) func(quorum.Members) bool { return func(m quorum.Members) bool { return m.Count() >= n } }
+
+	for i, system := range []quorum.System{
+		{Zones: "aabbcc", Write: inZones(2, 1), Read: inZones(1, 2)},
+		{Zones: "aabbcc", Write: inZones(2, 2), Read: atLeast(2)},
+		{Zones: "aaabbbccc", Write: atLeast(5), Read: atLeast(4)},
+	} {
+		sc, isLost := withRegister(t, system.Design()), false
+		for seed := uint64(1); seed <= 60 && !isLost; seed++ {
+			r := runHuntSeed(t, sc, seed)
+			require.Nil(t, r.Failure, "system %d, seed %d", i, seed)
+			isLost = slices.ContainsFunc(r.Verdicts, func(v checkers.Verdict) bool { return v.Check == "durable" && v.Result == checkers.Broken })
+		}
+		require.True(t, isLost, "system %d", i)
+	}
 }
