@@ -25,6 +25,10 @@ type ClientConfig struct {
 // An *Error means that the server rejected the statement and the session continues.
 // After any other error the connection is closed and the outcome is unknown.
 type Client struct {
+	LastError *pgproto3.ErrorResponse // of the last response, even if it was fatal; nil if there was none
+	// The OIDs that the server has described last.
+	ParamTypes, ColumnTypes []uint32
+
 	conn     *Conn
 	status   byte
 	prepared map[string]string // statement names by SQL text
@@ -97,6 +101,14 @@ func (c *Client) ExecParams(sql string, params [][]byte) (*Result, error) {
 	return result, err
 }
 
+// Describe sets ParamTypes for a statement, and does not run it. Its result is empty.
+func (c *Client) Describe(sql string) (*Result, error) {
+	c.conn.Send(&pgproto3.Parse{Query: sql})
+	c.conn.Send(&pgproto3.Describe{ObjectType: 'S'})
+	c.conn.Send(&pgproto3.Sync{})
+	return c.roundTrip()
+}
+
 // response accumulates the messages up to ReadyForQuery.
 type response struct {
 	current, last Result
@@ -105,7 +117,7 @@ type response struct {
 }
 
 func (c *Client) roundTrip() (*Result, error) {
-	c.parsed = false
+	c.parsed, c.LastError = false, nil
 	c.conn.Flush()
 	var r response
 	for !r.ready {
@@ -136,11 +148,17 @@ func (c *Client) receive(f Frame, r *response) (err error) {
 		}
 	case '1':
 		c.parsed = true
+	case 't':
+		var msg pgproto3.ParameterDescription
+		err = msg.Decode(f.Body())
+		c.ParamTypes = msg.ParameterOIDs
 	case 'T':
 		var msg pgproto3.RowDescription
 		err = msg.Decode(f.Body())
+		c.ColumnTypes = nil
 		for _, field := range msg.Fields {
 			r.current.Columns = append(r.current.Columns, string(field.Name))
+			c.ColumnTypes = append(c.ColumnTypes, field.DataTypeOID)
 		}
 	case 'D':
 		var msg pgproto3.DataRow
@@ -154,7 +172,7 @@ func (c *Client) receive(f Frame, r *response) (err error) {
 	case 'E':
 		var msg pgproto3.ErrorResponse
 		err = msg.Decode(f.Body())
-		r.rejected = &Error{Code: msg.Code, Message: msg.Message}
+		r.rejected, c.LastError = &Error{Code: msg.Code, Message: msg.Message}, &msg
 		if msg.Severity == "FATAL" {
 			return r.rejected
 		}

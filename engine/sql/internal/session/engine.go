@@ -47,6 +47,8 @@ type Config struct {
 	WALDiffers func(reason string)
 	// Oversize, if set, finds the tables that need TOAST, for WALDiffers.
 	Oversize db.OversizeReporter
+	// OnCommit, if set, gets the application_name between a write's commit and its response. It must not block.
+	OnCommit func(application string)
 }
 
 // Engine holds what the sessions of one process share. A process has only one: it

@@ -242,6 +242,7 @@ func (s *Session) runPlan(st *Statement, params []row.Value) (tag string, err er
 	}
 	p, epoch := st.plan, s.engine.epoch
 	s.ctx.ReadOnly = s.tx.readOnly
+	s.tx.hasWritten = s.tx.hasWritten || p.Target != nil
 	s.announce(st)
 	count, err := p.Run(params, s.out.Row)
 	err = cmp.Or(err, s.interrupt) // a plan looks for a cancel only now and then

@@ -25,6 +25,7 @@ type transaction struct {
 	// unreported is why the backend has failed or rolled back the transaction without the client's knowledge.
 	unreported error
 
+	hasWritten      bool
 	hasSnapshot     bool
 	snapshotVersion int64 // of the catalog, as a repeatable read snapshot sees it
 
@@ -166,6 +167,9 @@ func (s *Session) commit() error {
 		}
 		s.end(nil) // which resources are garbage may be unknown
 		return err
+	}
+	if onCommit := s.engine.cfg.OnCommit; onCommit != nil && s.tx.hasWritten {
+		onCommit(s.current["application_name"])
 	}
 	if warning := s.ctx.Conn.TakeCommitWarning(); warning != "" {
 		s.warn(pgerr.Warning, warning)
