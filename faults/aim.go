@@ -48,6 +48,36 @@ func AddAimedFaults(p Plan, s Space, focus ...string) Plan {
 	return g.plan
 }
 
+// AddCommitFaults adds faults at a mark that the leader reaches between a commit and its reply. Most plans
+// lose a few acknowledgements there. A replica also lags at first, since stale reads by chance are too rare to shrink.
+func AddCommitFaults(p Plan, s Space, mark, replica string) Plan {
+	g, quiets, ok := reopen(p, s, "faults.commits")
+	if !ok {
+		return p
+	}
+
+	g.anchor = OnMark(1, mark, "")
+	for _, server := range except(g.servers, replica) {
+		if replica != "" {
+			g.add(0, silenceTime/2, Link{towards(server, replica), LinkFaults{Delay: 20 * time.Millisecond}})
+		}
+	}
+
+	for range g.N(5) {
+		leader := oneOf(g, g.reaching(mark)[0], oneOf(g, g.reaching(mark)...))
+		g.anchor = OnMark(g.count(g.ops/2+1), mark, leader)
+		switch how := g.N(3); {
+		case how == 0 && !g.mayLoseRequest(Cut{}): // long enough to break the connection
+			g.loseAnswers(0, 2*silenceTime, leader)
+		case how == 1: // long enough for a failover
+			g.add(0, g.outage()+g.outage(), g.anyCrash(leader))
+		default:
+			g.restart(0, g.brief(), leader)
+		}
+	}
+	return p.WithSteps(append(g.plan.Steps, quiets...))
+}
+
 // aim adds a brief fault of one kind.
 func (g *generator) aim(k Kind) {
 	g.anchor, g.subject = OnMark(1+g.N(g.ops*7/8+1), sim.MarkOperation, ""), g.server()

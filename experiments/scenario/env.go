@@ -210,6 +210,17 @@ func (e *Env) OnServe(f func(host.Machine, db.Backend)) {
 	}
 }
 
+// OnReplicaServe is OnServe for replicas.
+func (e *Env) OnReplicaServe(f func(host.Machine, db.Backend)) {
+	previous := e.OnReplica
+	e.OnReplica = func(m host.Machine, backend db.Backend) {
+		if previous != nil {
+			previous(m, backend)
+		}
+		f(m, backend)
+	}
+}
+
 // ReplicaOpened returns the replica.Config.Opened of a replica on m.
 func (e *Env) ReplicaOpened(m host.Machine) func(db.Backend) {
 	return func(backend db.Backend) {

@@ -30,17 +30,17 @@ func Builtin(t testing.TB, name string, options ...Option) {
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Deterministic: true, Program: "tornpage"}, options)
+	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Deterministic: true, Program: "tornpage"}, options)
 }
 
 // RunScenario is Builtin for a scenario that experiments.Compose made, such as your own design under a built-in workload.
 // Some seeds run twice, to verify that the design is deterministic.
 func RunScenario(t testing.TB, sc experiments.Scenario, options ...Option) {
 	t.Helper()
-	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Program: driver.OwnProgram}, options)
+	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Program: driver.OwnProgram}, options)
 }
 
-// Option changes what a test runs or demands. Each can be given several times.
+// Option changes what a test runs or demands. All but App can be given several times.
 type Option func(*driver.Choices)
 
 // Set fixes a setting in every seed. It takes the names and values of the flag --set, which "tornpage list SCENARIO" shows.

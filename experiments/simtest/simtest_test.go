@@ -127,8 +127,12 @@ func TestManual(t *testing.T) {
 	text, err := os.ReadFile("../../docs/testing.md")
 	require.NoError(t, err)
 	page := strings.ReplaceAll(string(text), "\r", "")
-	source, err := os.ReadFile("faults_test.go")
-	require.NoError(t, err)
+	var source []byte
+	for _, file := range []string{"faults_test.go", "app_bugs_test.go"} {
+		code, err := os.ReadFile(file)
+		require.NoError(t, err)
+		source = append(source, code...)
+	}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(page, -1)
 	for _, block := range blocks[1:] {
 		assert.Contains(t, strings.ReplaceAll(string(source), "\r", ""), block[1])

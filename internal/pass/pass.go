@@ -25,7 +25,9 @@ type Gaps []Gap
 
 // Shared returns the gaps that two tests have together. Either one can supply what the other lacks.
 func (g Gaps) Shared(other Gaps) Gaps {
-	return slices.DeleteFunc(slices.Clone(g), func(gap Gap) bool { return !slices.Contains(other, gap) })
+	return slices.DeleteFunc(slices.Clone(g), func(gap Gap) bool {
+		return !slices.ContainsFunc(other, func(o Gap) bool { return o.Reason == gap.Reason })
+	})
 }
 
 // Summary gives the first reason for a headline, and says if there are more.

@@ -17,10 +17,11 @@ type Promise struct {
 	// Inapplicable says, for each guarantee that has no meaning under these settings, why.
 	Inapplicable map[scenario.Guarantees]string
 
-	Primary string            // as in scenario.Topology
-	Replica string            // as in scenario.Endpoints
-	Servers []string          // in the order of the topology
-	Disks   []faults.DiskName // whose loss scenario.DurableAfterDiskLoss covers
+	Primary    string            // as in scenario.Topology
+	Replica    string            // as in scenario.Endpoints
+	ClientZone string            // of the clients' machines
+	Servers    []string          // in the order of the topology
+	Disks      []faults.DiskName // whose loss scenario.DurableAfterDiskLoss covers
 
 	CanCancel bool // a plan may cancel the primary's waits for its standby
 }
@@ -33,7 +34,7 @@ func (s Scenario) Promise(p faults.Plan) (Promise, error) {
 	}
 
 	promise := Promise{
-		Declared: x.Declared(), Inapplicable: map[scenario.Guarantees]string{},
+		Declared: x.Declared(), Inapplicable: map[scenario.Guarantees]string{}, ClientZone: x.Clientele.Zone,
 		Primary: x.Topology.Primary, Replica: x.Topology.Endpoints.Replica, Disks: x.LosableDisks(),
 		CanCancel: x.Topology.Cancel != nil && x.Topology.Primary != "" && !x.Env.AsyncStandby,
 	}

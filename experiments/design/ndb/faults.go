@@ -47,7 +47,7 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 		Latency: 4 * millisecond, Transitions: transitions, RareMarks: append(rare, "ndb.copy-overtaken"),
 		Roles: []faults.Role{
 			{Hosts: dataTargets, Leader: true},
-			{Hosts: sqlTargets, Marks: []string{"db."}},
+			{Hosts: sqlTargets, Marks: []string{"db.", "sql."}},
 			{Hosts: managementTargets, Marks: []string{"arbitrator."}},
 		},
 		Timeouts: []faults.Timeout{{Default: 5 * heartbeat}, {Setting: "ndb.gcp"}, {Setting: "ndb.lock-timeout"}},

@@ -97,7 +97,7 @@ func causeOf(m *run.Traced) string {
 	if exits, n := m.Refusals, len(m.Refusals); m.Breach().Check == "progress" && n > 1 && exits[n-1].Reason == exits[n-2].Reason {
 		cause += " " + exits[n-1].Reason
 	}
-	if m.Breach().Check == "custom" { // a user's message may list consequences, and quote random keys and values
+	if check := m.Breach().Check; check == "custom" || check == run.InvariantCheck { // a user's message may list consequences, and quote random keys and values
 		cause, _, _ = strings.Cut(cause, ";")
 		cause = quotedData.ReplaceAllString(cause, "")
 	}

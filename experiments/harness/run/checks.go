@@ -29,7 +29,7 @@ const (
 	remarks                               // its message when it holds is a remark, unless its evidence has an exception
 	provesDurable                         // it looks for every acknowledged commit
 	needsAudit                            // it can hold only if the final audit has finished
-	hasSQL                                // its details are a schema and the statements that led to the failure
+	hasSQL                                // its details are the SQL statements that led to the failure
 )
 
 // CheckInfo is a row of the table of checks. Rule and Violation are as in Check,
@@ -123,7 +123,8 @@ var rankedChecks = []CheckInfo{
 	{"dirty", Data, Keyed, "reads return only committed values", "A client read an aborted or unwritten value."},
 	{"ledger", Data, ShowsLoss | provesDurable | needsAudit | ExcusesLosses, "account balances match the journal", "Account balances do not match the journal."},
 	{"contents", Data, ShowsLoss | needsAudit | ExcusesLosses, "tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
-	{"consistency", Data, ShowsLoss | needsAudit | ExcusesLosses, "the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
+	{"consistency", Data, ShowsLoss | hasSQL | needsAudit | ExcusesLosses, "the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
+	{InvariantCheck, Data, hasSQL | needsAudit, "the application's invariant holds after the final recovery", "The application's invariant is violated."},
 	{"results", Data, ShowsLoss | hasSQL | ExcusesLosses | remarks, "every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
 	{"constraints", Data, hasSQL | needsAudit, "rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
 	{"views", Data, Keyed | ExcusesLosses, "every read view is a consistent snapshot", "A read returned a state that the database never had."},

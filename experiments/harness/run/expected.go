@@ -27,6 +27,9 @@ type Expected struct {
 // String is the expectation in words: "durable broken", or "holds".
 func (e Expected) String() string { return strings.TrimSpace(e.Check + " " + e.Result) }
 
+// NeedsGoTest reports whether the check exists only in the test that saved the plan.
+func (e Expected) NeedsGoTest() bool { return e.Check == ConditionCheck || e.Check == InvariantCheck }
+
 // ExpectedOf reads a plan's expectation; false if it has none.
 func ExpectedOf(p faults.Plan) (e Expected, ok bool, err error) {
 	for _, c := range p.Comment {

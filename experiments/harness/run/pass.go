@@ -29,6 +29,11 @@ func (m *Traced) Gaps() pass.Gaps {
 	}
 
 	gaps := workloadGaps(m.History)
+	for _, v := range m.Verdicts {
+		if v.Check == InvariantCheck && v.Vacuous() {
+			gaps = pass.Gaps{{Reason: "no operation of the application ran a statement and succeeded", Next: strings.Join(v.Details, "\n")}}
+		}
+	}
 	if m.scenario.Demands == nil {
 		return gaps
 	}

@@ -32,8 +32,11 @@ type Scenario struct {
 	Wording
 }
 
-// ConditionCheck is the name of the check that a Go test adds through Scenario.Condition.
-const ConditionCheck = "condition"
+// The checks that a Go test can add.
+const (
+	ConditionCheck = "condition" // through Scenario.Condition
+	InvariantCheck = "invariant" // of an application; it counts the operations that succeeded
+)
 
 // Demand is a guarantee that a plan asks for. Judge returns a vacuous verdict for a run that has not tested it.
 type Demand struct {

@@ -103,7 +103,7 @@ type Verdict struct {
 }
 
 // HasSQL reports whether Details are a schema and the statements that led to the failure.
-func (v Verdict) HasSQL() bool { return run.HasSQLDetails(v.Check) }
+func (v Verdict) HasSQL() bool { return run.HasSQLDetails(v.Check) && len(v.Details) > 0 }
 
 // Kind of an event, which has a shape and a colour on the page.
 type Kind string

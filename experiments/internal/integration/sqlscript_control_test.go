@@ -33,17 +33,28 @@ func TestMistakesAreNotVerdicts(t *testing.T) {
 		{"BEGIN;\n" + atomic, check, "ends inside a transaction block"},
 		{"INSERT INTO counters VALUES (1, 0)", "SELECT true", "script.sql:1: duplicate key"},
 		{"BEGIN READ ONLY;\n" + atomic + "COMMIT", check, "script.sql:3: cannot change or lock rows"},
-		{"SELECT 1", "SET statement_timeout = 1; SELECT pg_sleep(1) IS NULL", "check.sql:1: canceling statement"},
 		{"SELECT pg_sleep(1000)", "SELECT true", "script.sql:1: the statement takes"},
-		{atomic, "SELECT sum(n) = -1 FROM counters", "one client at a time"},
-		{atomic, "SELECT 1 / (count(*) - 2) > 0 FROM counters", "check.sql:1: division by zero"},
-		{racy, check, "a race in the script"},
 	} {
 		for _, mode := range testtier.Pick([]string{checked}, []string{checked, measured}) {
 			_, err := experiments.Run(withCheck(t, newPlan(t, t.TempDir(), mode, schema, c.script), c.check), run.Options{})
 			require.ErrorAs(t, err, &scenario.InputError{}, "%s: %s", mode, c.script)
 			require.ErrorContains(t, err, c.want, mode)
 		}
+	}
+}
+
+func TestBrokenChecksAreFailures(t *testing.T) {
+	for _, c := range []struct{ script, check, want string }{
+		{"SELECT 1", "SET statement_timeout = 1; SELECT pg_sleep(1) IS NULL", "check.sql:1: canceling statement"},
+		{atomic, "SELECT sum(n) = -1 FROM counters", "expected only true"},
+		{atomic, "SELECT 1 / (count(*) - 2) > 0 FROM counters", "check.sql:1: division by zero"},
+		{racy, check, "expected only true"},
+	} {
+		m, err := experiments.Trace(withCheck(t, newPlan(t, t.TempDir(), checked, schema, c.script), c.check), run.Options{})
+		require.NoError(t, err, c.check)
+		require.Equal(t, "consistency broken", m.Breach().String())
+		require.Contains(t, m.Worst().What, c.want)
+		require.Contains(t, strings.Join(m.Worst().Details, "\n"), "c1 on db: ")
 	}
 }
 
@@ -89,12 +100,10 @@ func findOutcome(t *testing.T, settings, script, check string, wanted func(*run.
 func TestScriptThatACrashInterrupts(t *testing.T) {
 	const twoTransactions = "UPDATE counters SET n = n + 1 WHERE id = 1;\n\\sleep 5 ms\nUPDATE counters SET n = n - 1 WHERE id = 2;"
 	findOutcome(t, "", twoTransactions, "SELECT sum(n) = 0 FROM counters", func(r *run.Result, err error) bool {
-		if err == nil {
-			require.True(t, r.Green(), "%v", r.Verdicts)
-			return false
-		}
-		require.ErrorContains(t, err, "clients disconnect")
-		return true
+		require.NoError(t, err)
+		worst := checkers.Worst(r.Verdicts)
+		require.True(t, worst.Green() || strings.Contains(worst.What, "check.sql:1"), "%v", worst)
+		return !worst.Green()
 	})
 }
 

@@ -85,13 +85,7 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 		backend = env.TrackSessions(m, backend)
 		m.Go("sqlgen setup", func() { d.serve(m, backend) })
 	})
-	previous := env.OnReplica
-	env.OnReplica = func(m host.Machine, backend db.Backend) {
-		if previous != nil {
-			previous(m, backend)
-		}
-		pgwire.Serve(m, pgwire.ReplicaPort, backend, pgwire.Config{})
-	}
+	env.OnReplicaServe(func(m host.Machine, b db.Backend) { pgwire.Serve(m, pgwire.ReplicaPort, b, pgwire.Config{}) })
 	return d, nil
 }
 

@@ -16,9 +16,9 @@ import (
 	"tornpage/experiments/workload/session"
 )
 
-const undefinedTable, duplicateTable, serializationFailure = "42P01", "42P07", "40001"
+const undefinedTable, duplicateTable, serializationFailure, queryCanceled = "42P01", "42P07", "40001", "57014"
 
-// maxCheckAttempts is how often sql.check may get a temporary error before the file is suspected.
+// maxCheckAttempts is how often sql.check may exceed its own statement_timeout.
 const maxCheckAttempts = 10
 
 var createTable = regexp.MustCompile(`(?i)\bcreate\s+(?:unlogged\s+)?table\s+(?:if\s+not\s+exists\s+)?((?:"[^"]*"|[\pL\w$.])+)`)
@@ -39,19 +39,15 @@ func (w *workload) audit(m host.Machine) (wrong, refused error) {
 		if err == nil {
 			err = verifyTables(connect(), tables)
 		}
-		_, inCheck := errors.AsType[*script.LineError](err)
-		if inCheck && attempt == maxCheckAttempts && w.suspect(err, true) != nil {
-			return err, nil
-		}
 		switch {
+		case attempt >= maxCheckAttempts && hasState(err, queryCanceled):
+			return err, nil
 		case errors.Is(err, db.ErrUnanswered), session.Code(err) == db.CodeClosed, hasState(err, outageStates...):
 		case session.Code(err) == db.CodeSerialization, hasState(err, serializationFailure): // NDB's temporary errors
 		case session.Code(err) != 0, hasState(err, storageStates...):
 			return nil, err
-		case inCheck:
-			return w.attribute(err, true), nil
 		default:
-			return err, nil
+			return w.refuseIfUnsupported(err), nil
 		}
 		m.Sleep(retryPause)
 	}
@@ -79,10 +75,6 @@ func (w *workload) runChecks(m host.Machine, connect func() (sql.Backend, error)
 		}
 	}
 	completed := max(0, w.completed-int64(w.env.Recorder.Rollbacks.Commits())) // without lost asynchronous commits
-	return tables, w.runCheckFile(m, s, completed)
-}
-
-func (w *workload) runCheckFile(m host.Machine, s directSession, completed int64) error {
 	in := w.newInterpreter(m, 0, s.assert)
 	in.Set("completed", completed)
 	in.Set("started", w.started)
@@ -92,7 +84,7 @@ func (w *workload) runCheckFile(m host.Machine, s directSession, completed int64
 	if w.env.Mode == scenario.Real { // the clients counted in other processes
 		in.Set("started", math.MaxInt64)
 	}
-	return in.Run(w.check)
+	return tables, in.Run(w.check)
 }
 
 // assert executes a statement of sql.check.

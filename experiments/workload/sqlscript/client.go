@@ -38,10 +38,13 @@ var (
 
 func hasState(err error, prefixes ...string) bool {
 	var code string
+	var ofDriver interface{ SQLState() string }
 	if e, ok := errors.AsType[*pgwire.Error](err); ok {
 		code = e.Code
 	} else if e, ok := errors.AsType[*sql.Error](err); ok {
 		code = e.Code
+	} else if errors.As(err, &ofDriver) {
+		code = ofDriver.SQLState()
 	}
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(code, prefix) })
 }
@@ -63,6 +66,8 @@ type client struct {
 	server      string
 	conn        *pgwire.Client
 	sent        bool // the current run has reached a statement
+	toReplica   bool
+	application string // application_name
 }
 
 func (w *workload) newClient(m host.Machine, router *scenario.Router, worker int) *client {
@@ -85,14 +90,18 @@ func (c *client) connect() bool {
 		return true
 	}
 	var err error
-	if proxies := c.env.Endpoints.Proxies; len(proxies) > 0 {
+	port := pgwire.Port
+	if c.toReplica {
+		port = pgwire.ReplicaPort
+		c.server, err = c.router.Find(c.m, c.env.Endpoints.Replica, cluster.Reads)
+	} else if proxies := c.env.Endpoints.Proxies; len(proxies) > 0 {
 		c.server = proxies[c.nextProxy%len(proxies)]
 		c.nextProxy++
 	} else {
 		c.server, err = c.router.Find(c.m, scenario.WriterName, cluster.Writes)
 	}
 	if err == nil {
-		c.conn, err = pgwire.Connect(c.m, c.server, pgwire.Port, pgwire.ClientConfig{Timeout: c.timeout})
+		c.conn, err = pgwire.Connect(c.m, c.server, port, pgwire.ClientConfig{Timeout: c.timeout})
 	}
 	if err != nil {
 		c.m.Sleep(retryPause)
@@ -100,12 +109,14 @@ func (c *client) connect() bool {
 	return err == nil
 }
 
-func (c *client) exec(st script.Statement) (*pgwire.Result, error) {
+func (c *client) exec(st script.Statement) (result *pgwire.Result, err error) {
 	c.sent = true
+	defer func() { c.record(st, result, err) }() // also if the client is killed
+
 	switch {
 	case st.CopyData != "":
 		return nil, errCopyOutsideInit
-	case c.prepared:
+	case c.prepared || len(st.Params) > 0:
 		return c.conn.ExecParams(st.Text, st.Params)
 	}
 	return c.conn.Query(st.Text)
@@ -114,17 +125,14 @@ func (c *client) exec(st script.Statement) (*pgwire.Result, error) {
 // run executes the script once. The error is a mistake in the script or a wrong result.
 func (c *client) run(r *host.Rand) (checkers.Outcome, error) {
 	seed := r.Uint64()
-	if len(c.runs) < maxRecordedRuns && (c.hasOwnScript() || c.checkFile != scenario.BuiltinFile) {
+	if len(c.runs) < maxRecordedRuns && c.hasOwnScript() {
 		c.runs = append(c.runs, scriptRun{c.worker, seed})
 	}
 	outcome, err := c.runWithSeed(seed)
-	if outcome != checkers.Unknown || err != nil {
-		c.finished++
-	}
 	if _, stuck := errors.AsType[stuckError](err); stuck {
-		return outcome, c.suspect(err, false)
+		return outcome, c.suspect(err)
 	}
-	return outcome, c.attribute(err, false)
+	return outcome, c.attribute(err)
 }
 
 func (c *client) runWithSeed(seed uint64) (checkers.Outcome, error) {
@@ -134,7 +142,7 @@ func (c *client) runWithSeed(seed uint64) (checkers.Outcome, error) {
 	if !c.sent {
 		c.m.Sleep(10 * time.Microsecond) // simulated time must advance
 	}
-	if errors.Is(err, errDisconnected) || c.conn.Broken() != nil {
+	if c.conn.Broken() != nil {
 		return checkers.Unknown, nil
 	}
 	if c.conn.TxStatus() != 'I' {

@@ -1,5 +1,5 @@
 // Package sqlscript is the workload "sql": a user's schema and pgbench script, which
-// simulated clients run over the PostgreSQL protocol.
+// simulated clients run over the PostgreSQL protocol. AppWorkload runs Go code instead.
 //
 // This package is not supported API and may change in any release.
 //
@@ -14,13 +14,10 @@
 //   - Encodings: A file is UTF-8, or UTF-16 with a byte order mark; a comment may hold any bytes.
 //     After SET client_encoding or \encoding has named another encoding, only ASCII may follow.
 //   - Errors: Deadlocks, serialization failures and constraint violations count as aborts.
-//     After any other error that no fault explains, or a false sql.check, the same
-//     transactions are repeated on a scratch database without faults: one at a time,
-//     concurrently, and with clients that disconnect. If the same line fails there, the run is
-//     refused with exit code 64. Otherwise it fails consistency, with the file and line.
-//     The same repetition follows 100 aborts or timeouts in a row (1,000 in a study
-//     once the script has committed).
-//     A race in the script that is too rare to recur in the repetition is reported as a failure.
+//     After any other error that no fault explains, the same transactions are repeated one at a time
+//     on a scratch database without faults. If the same line fails there, the run is refused with exit code 64.
+//     Otherwise it fails consistency, as a false sql.check does. The cause can then be a race in the script.
+//     The same repetition follows 100 aborts or timeouts in a row (1,000 in a study once the script has committed).
 //   - Pauses: Outside studies, one run of the script may \sleep for 10 seconds in all.
 //   - Refused files: Before the run, the files are tried on a scratch database. Syntax
 //     errors, unsupported features and unknown names are listed by line, and the exit code

@@ -20,6 +20,7 @@ type driver struct {
 	*workload
 	findings []string
 	audited  bool
+	app      *appState // nil for a script
 
 	writesInDoubt bool // a run of the user's script has failed after the faults, and no write is known to have committed since
 	probing       bool // a client is in probeWrites
@@ -30,12 +31,16 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &driver{workload: w}
-	env.OnServe(func(m host.Machine, backend db.Backend) {
-		backend = env.TrackSessions(m, backend)
+	return w.newDriver(nil), nil
+}
+
+func (w *workload) newDriver(app *appState) *driver {
+	d := &driver{workload: w, app: app}
+	w.env.OnServe(func(m host.Machine, backend db.Backend) {
+		backend = w.env.TrackSessions(m, backend)
 		m.Go("sql.init", func() { d.loadAndListen(m, backend) })
 	})
-	return d, nil
+	return d
 }
 
 func (d *driver) report(err error) {
@@ -89,6 +94,12 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 			pending = none
 		}
 		c, id := d.newClient(m, d.env.NewRouter(), share.Worker), recorder.NewClientID()
+		operate := c.run
+		if d.app != nil {
+			app := d.app.newClient(c)
+			defer app.Close()
+			operate = app.operate
+		}
 		for r := new(host.Rand); len(d.findings) == 0 && share.Next(m, r); {
 			c.timeout = share.Backoff(d.env.Settings.Timeout)
 			if !c.connect() {
@@ -97,7 +108,7 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 			}
 			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: id, Worker: share.Worker, Host: c.server})
 			afterFaults := d.env.Mode == scenario.Checked && d.env.Settings.After > 0 && d.env.Quiet()
-			outcome, err := c.run(r)
+			outcome, err := operate(r)
 			if outcome == checkers.Aborted { // only a conflict has this outcome
 				share.NoteExpectedAbort()
 			}
@@ -150,6 +161,9 @@ func (d *driver) Writes(*checkers.Op) bool { return true }
 // Audit implements scenario.Driver.
 func (d *driver) Audit(m host.Machine) {
 	d.report(cmp.Or(d.audit(m)))
+	if d.app != nil && len(d.findings) == 0 {
+		d.checkInvariant(m)
+	}
 	d.audited = true
 	d.env.Recorder.Note(auditedNote, m.Name)
 }
@@ -159,6 +173,7 @@ func (d *driver) Verdicts() []checkers.Verdict {
 	v := checkers.Verdict{Check: "consistency", Result: checkers.Holds}
 	if findings := slices.Concat(d.findings, d.env.Recorder.BackgroundErrors); len(findings) > 0 {
 		v.Result, v.What = checkers.Broken, findings[0]
+		d.addStatements(&v)
 	} else if !d.audited {
 		v.Result, v.What = checkers.Undecided, "the final audit did not finish"
 	}
@@ -166,6 +181,9 @@ func (d *driver) Verdicts() []checkers.Verdict {
 	audits := 0
 	if d.audited {
 		audits = 1
+	}
+	if d.app != nil {
+		return []checkers.Verdict{v.WithCount(audits, "audit"), d.invariantVerdict()}
 	}
 	return []checkers.Verdict{v.WithCount(audits, "audit")}
 }

@@ -42,6 +42,7 @@ type config struct {
 	prepared                        bool
 	definitions                     string
 	quotedVariables                 string // warn, keep or replace
+	schema                          string // of an application
 }
 
 func readConfig(v *scenario.Values) config {
@@ -69,11 +70,12 @@ type workload struct {
 	defined             []faults.KV // by sql.define
 	failures            int         // consecutive runs of the script that did not commit
 
+	statements []statement     // of a checked run, in the order in which they ended
+	committed  map[string]bool // by application_name: a commit is not acknowledged yet; nil for a script
+
 	// What attribute needs:
 	runs       []scriptRun
-	finished   int64 // runs that no fault has interrupted
 	isControl  bool
-	suspected  bool
 	attributed bool
 }
 
@@ -172,6 +174,12 @@ func (w *workload) listen(m host.Machine, backend db.Backend) {
 	cfg := pgwire.Config{SharedCatalog: w.env.Endpoints.SharedCatalog, AsyncCommit: w.env.Settings.AsyncCommit}
 	if w.env.Metrics != nil {
 		cfg.WALDiffers = w.env.Metrics.WALDiffers
+	}
+	if w.committed != nil {
+		cfg.OnCommit = func(application string) {
+			w.committed[application] = true
+			m.Mark(CommitMark)
+		}
 	}
 	pgwire.Serve(m, pgwire.Port, backend, cfg)
 }

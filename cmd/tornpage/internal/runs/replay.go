@@ -131,7 +131,7 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	} else if err != nil {
 		return err
 	}
-	hasCondition := r.expected.Check == run.ConditionCheck
+	hasCondition := r.expected.NeedsGoTest()
 	if said && !hasCondition {
 		r.answer = r.expected.Judge(r.m)
 	}

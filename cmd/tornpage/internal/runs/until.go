@@ -81,7 +81,7 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 	}
 
 	expected, _, _ := run.ExpectedOf(g.plan) // a plan written by hand may have any comment
-	v := &view{a, g, sc, replay, expected.Check == run.ConditionCheck}
+	v := &view{a, g, sc, replay, expected.NeedsGoTest()}
 	if err := v.show(v.At(u.event), q); err != nil {
 		return err
 	} else if u.shell {

@@ -52,6 +52,9 @@ func (d *Driver) adaptOptions() {
 	if len(d.opt.strategies) == 0 {
 		d.opt.strategies = []search.Strategy{d.sweep}
 	}
+	if d.cfg.ApplicationAdvice != "" && *shrinkFlag == "" {
+		d.opt.tries = defaultTries / 4 // its bugs seldom need more than one fault, and each try boots a whole cluster
+	}
 	if d.cfg.RealProcesses {
 		d.opt.events = min(d.opt.events, slowEvents)
 		if *shrinkFlag == "" {

@@ -23,6 +23,7 @@ type Choices struct {
 	HasSteps   bool
 	Expected   []string // checks that some seed must break
 	Conditions []func(*run.Traced) error
+	UseApp     func(testing.TB, *Config) // optional; replaces the scenario's workload
 }
 
 // RunDesign runs a storage design under a test's options.
@@ -30,6 +31,9 @@ func RunDesign[Option ~func(*Choices)](t testing.TB, cfg Config, options []Optio
 	t.Helper()
 	for _, option := range options {
 		option(&cfg.Choices)
+	}
+	if cfg.UseApp != nil {
+		cfg.UseApp(t, &cfg)
 	}
 	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(400)) // as in the command: runs are small and short

@@ -12,10 +12,14 @@ import (
 // Config describes what a Driver tests. Only Scenario is required.
 type Config struct {
 	Scenario run.Scenario
+	// Composed is the experiments.Scenario behind Scenario, if any. This package must not link its type.
+	Composed interface{ Harness() run.Scenario }
 	// Custom says that the scenario was made from a userrun.Spec, and so accepts the fixed plans.
 	Custom bool
 	// RealProcesses selects fewer plans by default, and log files beside the report.
 	RealProcesses bool
+	// ApplicationAdvice is set if the user's code is a client of the database. It says how to stay inside the simulation.
+	ApplicationAdvice string
 	// Deterministic says that other tests show that a seed always gives the same run, so none is repeated.
 	Deterministic bool
 	// Program is the command that can replay the scenario's plans in its shell; "": there is none.

@@ -56,14 +56,18 @@ func (d *Driver) guard(f func() error) {
 		case <-ticker.C:
 		}
 		var g goroutine
-		if !d.progressed.Swap(false) {
+		if !d.progressed.Swap(false) || d.cfg.ApplicationAdvice != "" {
 			g = blockedTask(root)
+		}
+		if d.cfg.ApplicationAdvice != "" && strings.Contains(g.stack, taskFrame) && !strings.HasPrefix(g.state, "sync.") { // database/sql has brief locks
+			stuck = g
+			break
 		}
 		if g.id == "" || g != stuck {
 			stuck, samples = g, 0
 		}
 	}
-	d.t.Fatalf("simtest: a task blocks outside its machine (%s) at\n%s%s", stuck.state, userFrames(stuck.stack), blockedAdvice)
+	d.t.Fatalf("simtest: a task blocks outside its machine (%s) at\n%s%s", stuck.state, userFrames(stuck.stack), cmp.Or(d.cfg.ApplicationAdvice, blockedAdvice))
 }
 
 // goroutine is one entry of a stack dump.
@@ -138,7 +142,7 @@ func (d *Driver) checkGoroutines(p faults.Plan) {
 	d.t.Helper()
 	found := make(chan string, 1)
 	check := func() {
-		if !insideSimulator() {
+		if !InsideSimulator() {
 			found <- string(debug.Stack())
 			select {} // it must not go on into the simulator
 		}
@@ -163,8 +167,8 @@ func (d *Driver) checkGoroutines(p faults.Plan) {
 	})
 }
 
-// insideSimulator reports whether the caller is a task or runs on the event loop.
-func insideSimulator() bool {
+// InsideSimulator reports whether the caller is a task or runs on the event loop.
+func InsideSimulator() bool {
 	var callers [128]uintptr
 	n := runtime.Callers(2, callers[:])
 	for i := n - 1; i >= 0; i-- {
