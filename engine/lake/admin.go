@@ -85,7 +85,7 @@ func (a *Admin) MoveShard(shard uint32, pageserver string) error {
 	return err
 }
 
-// MoveSafekeepers makes each named safekeeper the timeline's member in its zone,
+// MoveSafekeepers makes each named safekeeper the timeline's member in its slot,
 // through a joint membership, while the compute keeps running.
 func (a *Admin) MoveSafekeepers(id TimelineID, safekeepers ...string) error {
 	_, err := a.call(&proto.MoveSafekeepers{Timeline: id, Nodes: safekeepers})

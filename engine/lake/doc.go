@@ -17,7 +17,7 @@
 //
 // The design tolerates any crashes, partitions and I/O errors that end, plus the loss or decay of
 // one safekeeper's or pageserver's disk. It assumes that the object store loses nothing, and that no
-// disk acknowledges a sync that it did not do.
+// disk acknowledges a sync that it did not do. Config.Quorum must be a majority, and at least two.
 //
 // # Image pushdown
 //
@@ -36,11 +36,11 @@
 //	L2  A safekeeper accepts WAL only from the leader that it follows, in its own term
 //	    and generation, and without gaps.
 //	L3  A compute leads a term only with the votes of a quorum, and continues the most
-//	    advanced log among them. In a joint membership a quorum is a majority of each set.
+//	    advanced log among them. A joint membership needs a quorum of each set.
 //	L4  WAL is committed once a quorum has synced it in the leader's term and in one generation.
 //	L5  Committed WAL never changes. Readers and the archive get no other.
-//	L6  Members change through a joint membership. It ends once a majority of the old
-//	    members has entered it, and a majority of the new ones has all earlier commits.
+//	L6  Members change through a joint membership. It ends once the old members that have
+//	    not entered it are no quorum, and a quorum of the new ones has all earlier commits.
 //	L7  A safekeeper removes WAL only once it is archived, and the current owner of every
 //	    shard has uploaded its layers.
 //	L8  A shard's index names only uploaded layers. A layer is deleted only after an index
@@ -89,7 +89,7 @@
 //   - Lagging safekeepers recover from peers, also after an election. A compute never
 //     downloads WAL to start.
 //   - A compute keeps its term across a membership change. No election is needed, but
-//     commits wait until a majority of the new set has caught up.
+//     commits wait until a quorum of the new set has caught up.
 //   - Local layer files are an unsynced cache. There is no disk-consistent LSN, and a
 //     restarted pageserver is cold.
 //   - Every shard tracks the sizes of all relations, where in Neon only shard 0 does. A
@@ -115,7 +115,7 @@
 // # Limits
 //
 //   - There is one database and one controller, and at most 256 timelines. The shard count is fixed
-//     at creation. A new timeline needs a safekeeper in each of the three zones.
+//     at creation. A new timeline needs a safekeeper in each slot of its membership.
 //   - No proxy wakes a suspended compute, and no monitor promotes a replica. A fenced compute can
 //     serve stale reads until it reaches a safekeeper.
 //   - Branches and reads in the past take an LSN, not a timestamp.

@@ -97,6 +97,12 @@ func TestQuorumsThatDoNotOverlapAreUnsafe(t *testing.T) {
 	assert.Equal(t, []Safety{Safe, LosesData, Safe}, []Safety{r.Arms[0].Verdict.Result, r.Arms[1].Verdict.Result, r.Arms[2].Verdict.Result})
 }
 
+func TestLakeQuorumWithoutMajorityIsUnsafe(t *testing.T) {
+	r := resultWithFigures(t, "design=lake", nil, Vary("lake.quorum", "3/5", "2/4"))
+	r.summarize()
+	assert.Equal(t, []Safety{Safe, LosesData}, []Safety{r.Arms[0].Verdict.Result, r.Arms[1].Verdict.Result})
+}
+
 func TestEveryOutputHasTheVerdicts(t *testing.T) {
 	figures := map[string][]float64{WALBytes: {2000, 800, 400}, Recovery: {100, 200, 300}}
 	r := resultWithFigures(t, "design=local", figures, Vary("fill", "80", "90", "100"))

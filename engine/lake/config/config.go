@@ -19,8 +19,12 @@ import (
 // TimelineID identifies a timeline: the main one (0) or a branch. IDs are never reused.
 type TimelineID uint32
 
-// Zones is the number of availability zones. A timeline has one safekeeper in each.
-const Zones = 3
+// Quorum says that a timeline has Members safekeepers, of which an election or a commit needs Size.
+// If that is no majority, two quorums can miss each other, and commits get lost.
+type Quorum struct{ Size, Members int }
+
+// String returns a form such as 2/3.
+func (q Quorum) String() string { return fmt.Sprintf("%d/%d", q.Size, q.Members) }
 
 // RecordOverhead is what storing one page version costs a shard beyond its record,
 // in bytes of Config.IngestRate. With it, a rate of 300 MB/s gives both figures of Neon's
@@ -30,9 +34,10 @@ const RecordOverhead = 320
 
 // Config describes a deployment. A zero field selects the stated default.
 type Config struct {
-	// Safekeepers names at least three processes. The i-th is in zone i mod 3;
-	// those after the first three are spares.
+	// Safekeepers names at least Quorum.Members processes. A membership has that many slots, and the
+	// i-th safekeeper can fill slot i mod Quorum.Members. Those after the first of each slot are spares.
 	Safekeepers []string
+	Quorum      Quorum         // fixed when the deployment is created; default 2 of 3
 	Pageservers []string       // at least one process
 	Controller  string         // the storage controller's process; default "controller"
 	Objects     objects.Config // the object store
@@ -174,10 +179,12 @@ type SafekeeperState struct {
 
 // Validate returns an error if no deployment can run with c.
 func (c *Config) Validate() error {
-	names := slices.Concat(c.Safekeepers, c.Pageservers)
+	names, quorum := slices.Concat(c.Safekeepers, c.Pageservers), c.WithDefaults().Quorum
 	switch {
-	case len(c.Safekeepers) < Zones || len(c.Pageservers) == 0:
-		return fmt.Errorf("lake: %d safekeepers and %d pageservers; name at least %d and 1", len(c.Safekeepers), len(c.Pageservers), Zones)
+	case quorum.Size < 1 || quorum.Size > quorum.Members:
+		return fmt.Errorf("lake: Quorum is %v; its Size must be from 1 to its Members", quorum)
+	case len(c.Safekeepers) < quorum.Members || len(c.Pageservers) == 0:
+		return fmt.Errorf("lake: %d safekeepers and %d pageservers; name at least %d and 1", len(c.Safekeepers), len(c.Pageservers), quorum.Members)
 	case len(slices.Compact(slices.Sorted(slices.Values(names)))) != len(names):
 		return fmt.Errorf("lake: a name occurs twice in %q; each safekeeper and pageserver needs its own process", names)
 	case c.Objects.Server == "":
@@ -198,6 +205,7 @@ const maxSegment = 4 << 20
 
 // WithDefaults returns a copy of c with its defaults filled in.
 func (c Config) WithDefaults() *Config {
+	c.Quorum = cmp.Or(c.Quorum, Quorum{Size: 2, Members: 3})
 	c.Controller = cmp.Or(c.Controller, "controller")
 	c.Port = cmp.Or(c.Port, 51)
 	c.Transfers = cmp.Or(c.Transfers, 16)

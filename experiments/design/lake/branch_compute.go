@@ -39,11 +39,12 @@ func (b *brancher) newCompute(m host.Machine, t *timeline) *branchCompute {
 }
 
 // runCompute starts a compute, cold or prewarmed, and writes until it is fenced,
-// suspends, or stops with WAL that has reached a single zone.
+// suspends, or stops with WAL that has reached no quorum.
 func (b *brancher) runCompute(m host.Machine, r *host.Rand, t *timeline) {
-	network, zone := &partitionedMachine{Machine: m}, int(r.N(3))
+	network, slot := &partitionedMachine{Machine: m}, int(r.N(uint64(b.cfg.Quorum.Members)))
+	dispensable := b.cfg.Quorum.Members - b.cfg.Quorum.Size
 	if r.Chance(2, 3) {
-		network.cutOff(b.cfg.Safekeepers, zone)
+		network.cutOff(b.cfg, slot, dispensable)
 	}
 	c := b.newCompute(network, t)
 	defer c.writer.Stop(errAbandoned)
@@ -65,8 +66,7 @@ func (b *brancher) runCompute(m host.Machine, r *host.Rand, t *timeline) {
 		}
 		return
 	}
-	network.cutOff(b.cfg.Safekeepers, zone)
-	network.cutOff(b.cfg.Safekeepers, zone+1)
+	network.cutOff(b.cfg, slot, dispensable+1)
 	m.After(2*time.Millisecond, func() { c.writer.Stop(errAbandoned) })
 	for n := 1 + r.N(8); n > 0 && c.write(r, id, nil); {
 		n--

@@ -150,8 +150,8 @@ func (b *brancher) audit(m host.Machine) {
 	b.auditCopies(m, main.commitLSN)
 }
 
-// auditCopies waits until all three safekeepers of the main timeline have its WAL.
-// Two are enough to commit, so the third could otherwise stay broken unnoticed.
+// auditCopies waits until all voting safekeepers of the main timeline have its WAL.
+// A quorum is enough to commit, so the others could otherwise stay broken unnoticed.
 func (b *brancher) auditCopies(m host.Machine, lsn wal.LSN) {
 	admin, reached := lake.NewAdmin(m, b.cfg), b.check.log(lake.Main).safekeepers
 	var members []string
@@ -160,10 +160,10 @@ func (b *brancher) auditCopies(m host.Machine, lsn wal.LSN) {
 		if list, err := admin.Timelines(); err == nil {
 			members = list[0].Safekeepers
 		}
-		if len(members) == len(zones) && !slices.ContainsFunc(members, func(node string) bool { return reached[node] < lsn }) {
+		if len(members) == b.cfg.Quorum.Members && !slices.ContainsFunc(members, func(node string) bool { return reached[node] < lsn }) {
 			b.check.checks[checkCopies].Count(len(members))
 			return
 		}
 	}
-	b.check.fail(checkCopies, lake.Main, "after %v, safekeepers %v are not three members that have reached %v: %v", bound, members, lsn, reached)
+	b.check.fail(checkCopies, lake.Main, "after %v, safekeepers %v are not %d members that have reached %v: %v", bound, members, b.cfg.Quorum.Members, lsn, reached)
 }

@@ -43,19 +43,19 @@ func newConsensusLog() consensusLog {
 	return consensusLog{votes: map[uint64][]vote{}, granted: map[uint64]uint64{}, flushed: map[flushID]wal.LSN{}, lastCommits: map[uint64]position{}}
 }
 
-// isMajority and isQuorum state the quorums independently of the engine.
-func isMajority(set []lake.Member, agrees func(lake.Member) bool) bool {
+// isQuorumOf and isQuorum state the quorums independently of the engine.
+func (c *checker) isQuorumOf(set []lake.Member, agrees func(lake.Member) bool) bool {
 	count := 0
 	for _, m := range set {
 		if agrees(m) {
 			count++
 		}
 	}
-	return 2*count > len(set)
+	return count >= c.cfg.Quorum.Size
 }
 
-func isQuorum(m lake.Membership, agrees func(lake.Member) bool) bool {
-	return isMajority(m.Members, agrees) && (len(m.Next) == 0 || isMajority(m.Next, agrees))
+func (c *checker) isQuorum(m lake.Membership, agrees func(lake.Member) bool) bool {
+	return c.isQuorumOf(m.Members, agrees) && (len(m.Next) == 0 || c.isQuorumOf(m.Next, agrees))
 }
 
 // watchSafekeeper returns the machine for a boot of a safekeeper. c may be nil.
@@ -151,7 +151,7 @@ func (c *checker) checkElection(req *lake.ElectedRequest) {
 	term, own := req.History[n-1].Term, position{req.History[max(0, n-2)].Term, req.History[n-1].LSN}
 	votes := c.log(req.Timeline).votes[term]
 	elects := func(first vote) bool {
-		return isQuorum(first.membership, func(m lake.Member) bool {
+		return c.isQuorum(first.membership, func(m lake.Member) bool {
 			return slices.ContainsFunc(votes, func(v vote) bool {
 				return v.member == m && v.membership.Generation == first.membership.Generation && !own.before(v.log)
 			})
@@ -187,7 +187,7 @@ func (c *checker) noteFlushed(s config.SafekeeperState) {
 func (c *checker) requireQuorum(id lake.TimelineID, term uint64, end wal.LSN) {
 	l := c.log(id)
 	for _, m := range slices.Backward(l.memberships) {
-		if isQuorum(m, func(member lake.Member) bool { return l.flushed[flushID{term, m.Generation, member.Copy}] >= end }) {
+		if c.isQuorum(m, func(member lake.Member) bool { return l.flushed[flushID{term, m.Generation, member.Copy}] >= end }) {
 			if commit := (position{term, end}); l.lastCommits[m.Generation].before(commit) {
 				l.lastCommits[m.Generation] = commit
 			}

@@ -151,8 +151,8 @@ func (c *checker) checkMembership(id lake.TimelineID, was, next lake.Membership)
 		return
 	}
 	l := c.log(id)
-	if !isMajority(was.Members, func(m lake.Member) bool { return l.replied[m.Copy].Generation >= was.Generation }) {
-		c.fail(checkMap, id, "joint membership %d ends before a majority of the old members has entered it", was.Generation)
+	if c.isQuorumOf(was.Members, func(m lake.Member) bool { return l.replied[m.Copy].Generation < was.Generation }) {
+		c.fail(checkMap, id, "joint membership %d ends although a quorum of the old members has not entered it", was.Generation)
 	}
 	for generation := range was.Generation {
 		commit := l.lastCommits[generation]
@@ -160,8 +160,8 @@ func (c *checker) checkMembership(id lake.TimelineID, was, next lake.Membership)
 			s := l.replied[m.Copy]
 			return s.Term >= commit.term && s.LeaderTerm >= commit.term && s.FlushLSN >= commit.lsn
 		}
-		if !isMajority(next.Members, has) {
-			c.fail(checkMap, id, "joint membership %d ends before a majority of the new members has the commit at %v of term %d", was.Generation, commit.lsn, commit.term)
+		if !c.isQuorumOf(next.Members, has) {
+			c.fail(checkMap, id, "joint membership %d ends before a quorum of the new members has the commit at %v of term %d", was.Generation, commit.lsn, commit.term)
 		}
 	}
 }

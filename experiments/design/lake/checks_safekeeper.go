@@ -47,7 +47,7 @@ func (c *checker) laggingSafekeeper(lsn wal.LSN) string {
 
 func laggingMember(cfg *lake.Config, reached map[string]wal.LSN, lsn wal.LSN) string {
 	behind := slices.DeleteFunc(slices.Clone(cfg.Safekeepers), func(node string) bool { return reached[node] >= lsn })
-	if len(cfg.Safekeepers)-len(behind) >= len(zones) {
+	if len(cfg.Safekeepers)-len(behind) >= cfg.Quorum.Members {
 		return ""
 	}
 	return fmt.Sprintf("a member among the safekeepers %v", behind)

@@ -9,10 +9,12 @@
 // The workload runs on the main timeline under the common checks. With lake.branch, two more
 // hosts create and delete branches, read the past, and run competing computes that change
 // and truncate the workload's pages, prewarm and suspend. They work on pages, not
-// transactions. Independently of the plan, each such compute may reach only two zones, and
-// may die with WAL in only one. With lake.move, an operator moves shards and safekeepers,
+// transactions. Independently of the plan, each such compute may reach only a bare quorum, and
+// may die with WAL on fewer safekeepers. With lake.move, an operator moves shards and safekeepers,
 // and lake.zombie delays notifying a shard's old owner. lake.store-errors loses single
 // replies of the object store. Seeds draw all four settings.
+//
+// If lake.quorum is no majority, a run ends as soon as committed WAL is lost, and breaks durable.
 //
 // The check service is skipped with spare nodes or IOPS-limited disks. It never judges page
 // reads, because no other pageserver can answer for a shard.
@@ -47,5 +49,5 @@
 //   - retention: No WAL, layer or archive segment is removed while a current owner, a lease,
 //     a branch or the GC horizon needs it.
 //   - branches, chains, wal-copies: Every read of a branch is right, replays fewer than 2K
-//     deltas, and all three safekeepers catch up.
+//     deltas, and all voting safekeepers catch up.
 package lake

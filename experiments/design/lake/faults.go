@@ -23,9 +23,18 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 	f.TargetClients()
 	f.Config = scenario.Dims(scenario.Declare(readSettings), scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Config = append(f.Config, faults.Vary("fpw.toggle", "0s", "40ms"))
-	f.Layouts = []faults.Dim{faults.Vary("lake.safekeepers", "3", "4", "6")}
+	f.Layouts = []faults.Dim{faults.Vary("lake.safekeepers", "3", "4", "6"), faults.Vary("lake.quorum", "2/3", "2/3", "2/3", "2/3", "2/3", "3/5")}
 	f.Extend = func(layout *scenario.Values, f *scenario.Faults) {
-		f.TargetSpares(safekeepers[0], readSettings(layout).cfg.Safekeepers[len(safekeepers):], dataDisk)
+		cfg := readSettings(layout).cfg
+		f.TargetSpares(safekeepers[0], cfg.Safekeepers[len(safekeepers):], dataDisk)
+
+		// Some of the added targets may be voters.
+		role := &f.Profile.Roles[slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return r.WriteQuorum > 0 })]
+		role.Hosts, role.Spares = cfg.Safekeepers[:cfg.Quorum.Members], cfg.Safekeepers[cfg.Quorum.Members:]
+		role.WriteQuorum, role.CanMissWrites = cfg.Quorum.Size, canMissCommits(layout)
+		if role.CanMissWrites { // competing computes on branches would fail first, and hide what clients lose
+			f.Config = slices.DeleteFunc(f.Config, func(d faults.Dim) bool { return d.Key == "lake.branch" })
+		}
 	}
 	transitions := []string{
 		recoveredMark, "proposer.elected", "safekeeper.voted", "safekeeper.recovered", "controller.joint-membership",

@@ -57,7 +57,7 @@ func Design() scenario.Design {
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
 		Faults: targets, Build: func(env *scenario.Env) (scenario.Topology, error) { return build(env, nil, 0) },
-		RealSystem: longFork,
+		RealSystem: longFork, CanMissCommits: canMissCommits,
 		ModelledOn: map[string]string{"lake": "Neon"},
 		CellNotes: []scenario.CellNote{
 			{Guarantees: scenario.DurableAfterFailover, Text: "Neon can promote a replica, which is not modelled."},
@@ -132,20 +132,24 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 		d.cfg.Events.ImageBuilt = func(bytes int) { env.Metrics.Add(pushdownBytes, uint64(bytes)) }
 		d.cfg.Events.LayerUploaded = func(_ string, bytes int) { env.Metrics.Add(UploadedBytes, uint64(bytes)) }
 	}
+	quorum := d.cfg.Quorum
 	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
 	t.Endpoints.Branches = d.newServedBranches
-	t.WAL, t.FaultExits = scenario.SyncedOn(2, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
-	t.Guarantees = scenario.StandardGuarantees | scenario.DurableAfterDiskLoss
+	t.WAL, t.FaultExits = scenario.SyncedOn(quorum.Size, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
+	t.Guarantees = scenario.StandardGuarantees
+	if quorum.Size > 1 {
+		t.Guarantees |= scenario.DurableAfterDiskLoss
+	}
 	t.WAL.Decode = hotlog.AppendBodies
 	t.Dependencies = []scenario.Dependency{
-		{Role: "safekeeper", Nodes: d.cfg.Safekeepers, Needed: 2, Copies: 3},
+		{Role: "safekeeper", Nodes: d.cfg.Safekeepers, Needed: quorum.Size, Copies: quorum.Members},
 		{Role: "pageserver", Nodes: d.cfg.Pageservers, Needed: 1, Copies: 1},
 		{Role: "object store", Nodes: []string{storeName}, Needed: 1, Copies: 1},
 	}
 
 	// The controller moves the shards of a pageserver only if that misses its heartbeats.
 	t.Availability = faults.Availability{
-		{Servers: d.cfg.Safekeepers, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: 1},
+		{Servers: d.cfg.Safekeepers, Of: faults.AnyImpairment &^ faults.SlowDisk, AtOnce: quorum.Members - quorum.Size},
 		{Servers: d.cfg.Pageservers, Of: faults.Stopped | faults.Paused, AtOnce: len(d.cfg.Pageservers) - 1},
 	}
 	t.DoesWithout(append([]string{replicaName}, branchHosts...)...)
@@ -190,7 +194,8 @@ func (d *deployment) servers() []scenario.Node {
 	env := d.env
 	nodes := []scenario.Node{env.ComputeNode(scenario.WriterName, "a", d.bootWriter), env.ComputeNode(replicaName, "b", d.bootReplica)}
 	for i, name := range d.cfg.Safekeepers {
-		n := env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { lake.RunSafekeeper(d.check.watchSafekeeper(env.Server(m)), d.cfg) }, dataDisk)
+		zone := zones[i%d.cfg.Quorum.Members%len(zones)] // a spare is in the zone of the member that it can replace
+		n := env.StorageNode(name, zone, func(m host.Machine) { lake.RunSafekeeper(d.check.watchSafekeeper(env.Server(m)), d.cfg) }, dataDisk)
 		nodes = append(nodes, env.WithRole("safekeeper", n))
 	}
 	for i, name := range d.cfg.Pageservers {
@@ -278,11 +283,11 @@ func (d *deployment) keepMoving(m *partitionedMachine) {
 	admin, r := lake.NewAdmin(m, d.cfg), m.Rand("lake.operator", 0)
 	for m.Sleep(d.moveEvery); d.check == nil || !d.env.Quiet(); m.Sleep(d.moveEvery) {
 		var err error
-		if spares := len(d.cfg.Safekeepers) > len(zones); spares && r.Chance(1, 2) {
+		if slots := d.cfg.Quorum.Members; len(d.cfg.Safekeepers) > slots && r.Chance(1, 2) {
 			var members []string
-			for zone := range zones {
-				inZone := (len(d.cfg.Safekeepers) - zone + len(zones) - 1) / len(zones)
-				members = append(members, d.cfg.Safekeepers[zone+len(zones)*int(r.N(uint64(inZone)))])
+			for slot := range slots {
+				candidates := (len(d.cfg.Safekeepers) - slot + slots - 1) / slots
+				members = append(members, d.cfg.Safekeepers[slot+slots*int(r.N(uint64(candidates)))])
 			}
 			err = admin.MoveSafekeepers(lake.Main, members...)
 		} else {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"tornpage/engine/host"
+	"tornpage/engine/lake"
 )
 
 // partitionedMachine drops what a process sends on its own connections to some
@@ -14,9 +15,12 @@ type partitionedMachine struct {
 	unreachable []host.Addr
 }
 
-func (m *partitionedMachine) cutOff(safekeepers []string, zone int) {
-	for i := zone % len(zones); i < len(safekeepers); i += len(zones) {
-		m.unreachable = append(m.unreachable, m.Lookup(safekeepers[i]))
+// cutOff makes the members and spares of count consecutive slots unreachable.
+func (m *partitionedMachine) cutOff(cfg lake.Config, firstSlot, count int) {
+	for i, name := range cfg.Safekeepers {
+		if slots := cfg.Quorum.Members; (i+slots-firstSlot)%slots < count {
+			m.unreachable = append(m.unreachable, m.Lookup(name))
+		}
 	}
 }
 

@@ -1,12 +1,16 @@
 package lake
 
 import (
+	"errors"
+	"fmt"
 	"strconv"
 	"time"
 
 	"tornpage/engine/lake"
+	"tornpage/engine/lake/config"
 	"tornpage/engine/local"
 	"tornpage/engine/objects"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -33,7 +37,9 @@ func numbered(prefix string, n int64) (names []string) {
 func readSettings(v *scenario.Values) (s settings) {
 	c := &s.cfg
 	c.Controller, c.Disk, c.Objects.Server = controllerName, dataDisk, storeName
-	c.Safekeepers = numbered("sk", v.Config("lake.safekeepers", "safekeepers; those beyond three are spares").Draw("3", "4", "6").Int(3, 3, 30))
+	c.Quorum = readQuorum(v)
+	safekeepers := v.Config("lake.safekeepers", "safekeepers, raised to the N of lake.quorum; those beyond N are spares").Draw("3", "4", "6").Int(3, 3, 30)
+	c.Safekeepers = numbered("sk", max(safekeepers, int64(c.Quorum.Members)))
 	c.Pageservers = numbered("ps", v.Config("lake.pageservers", "pageservers").Sometimes("3").Int(2, 2, 32))
 	s.pageserverZones = int(v.Config("lake.pageserver-zones", "zones that hold pageservers, starting with the writer's").Sometimes("1", "2").Measured("1").Runtime().Int(3, 1, 3))
 	c.Shards = int(v.Config("lake.shards", "shards that pages are distributed over").Draw("2", "1", "3").Int(2, 1, 64))
@@ -59,6 +65,25 @@ func readSettings(v *scenario.Values) (s settings) {
 	s.probeEvery = uint64(v.Config("lake.probe", "WAL records per extra read of a changed page, for the hot page metrics; 0: none").
 		In(scenario.Measured).Runtime().Int(400, 0, 1<<30))
 	return s
+}
+
+func readQuorum(v *scenario.Values) config.Quorum {
+	field := v.Config("lake.quorum", "elections and commits need W of N voting safekeepers; unsafe unless W is a majority")
+	return setting.Parsed(field, config.Quorum{Size: 2, Members: 3}, "W/N, with N from 3 to 9", parseQuorum)
+}
+
+func parseQuorum(text string) (q config.Quorum, err error) {
+	_, err = fmt.Sscanf(text, "%d/%d", &q.Size, &q.Members)
+	if err != nil || q.String() != text || q.Size < 1 || q.Size > q.Members || q.Members < 3 || q.Members > 9 {
+		return q, errors.New("want W/N such as 3/5, with N from 3 to 9 and W from 1 to N")
+	}
+	return q, nil
+}
+
+// canMissCommits reports whether the settings choose a quorum with which an election can miss acknowledged commits.
+func canMissCommits(v *scenario.Values) bool {
+	q := readQuorum(v)
+	return 2*q.Size <= q.Members
 }
 
 func readCompute(v *scenario.Values, c *lake.Config) {

@@ -69,6 +69,10 @@ func (w *watch) explain(v *Verdict) {
 	case "linear", "atomic", "dirty", "views", "read-your-writes", "monotonic-replicas", "isolation":
 		w.explainRead(v)
 	case "durable":
+		if w.first.Failure != nil && len(w.verdict.Ops) == 0 { // a design's check has ended the run at the loss
+			w.explainFinding(v)
+			break
+		}
 		w.explainReappearance(v)
 	case "pages":
 		w.explainPage(v)

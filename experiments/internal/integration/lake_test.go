@@ -27,6 +27,41 @@ func TestLakeSeeds(t *testing.T) {
 	}
 }
 
+// Two safekeepers commit alone, if they can. Then the writer restarts while only the others run.
+func TestLakeQuorumMustBeAMajority(t *testing.T) {
+	const steps = `
+at 100ms for 100ms power-off sk3-m
+at 100ms for 100ms power-off sk4-m
+at 199ms for 300ms power-off sk1-m
+at 199ms for 300ms power-off sk2-m
+at 199ms for 3ms kill db
+`
+	for quorum, isSafe := range map[string]bool{"2/4": false, "3/4": true, "3/5": true, "4/7": true} {
+		_, plan := parsePlan(t, "scenario lake/register writes=100 think=20ms\nconfig lake.quorum="+quorum+"\nseed 1"+steps)
+		r, err := experiments.Run(plan, run.Options{})
+		require.NoError(t, err)
+		require.Equal(t, isSafe, r.Green(), "%s: %v", quorum, r.Verdicts)
+		if !isSafe {
+			require.ErrorContains(t, r.Failure, "timeline 0 lost committed WAL")
+		}
+	}
+}
+
+func TestLakeReplacesALostSafekeeper(t *testing.T) {
+	for _, config := range []string{"lake.quorum=3/3", "lake.quorum=3/5 lake.safekeepers=8 lake.move=30ms lake.branch=50ms"} {
+		_, plan := parsePlan(t, "scenario lake/register\nconfig "+config+"\nseed 1\nat 100ms disk sk2-m/data lose\n")
+		runGreen(t, plan, run.Options{})
+	}
+}
+
+func TestInvalidLakeQuorum(t *testing.T) {
+	for _, quorum := range []string{"0/3", "4/3", "2/2", "6/10", "3", "3/5x", "most"} {
+		_, plan := parsePlan(t, "scenario lake/register\nconfig lake.quorum="+quorum+"\nseed 1\n")
+		_, err := experiments.Run(plan, run.Options{})
+		require.ErrorContains(t, err, "want W/N such as 3/5", quorum)
+	}
+}
+
 func TestPushdownShortensHotChains(t *testing.T) {
 	testtier.FullOnly(t)
 	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}

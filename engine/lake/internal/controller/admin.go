@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"tornpage/engine/lake/config"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/lake/internal/rpc"
 	"tornpage/engine/wal"
@@ -63,7 +62,7 @@ func (c *controller) createBranch(req *proto.CreateBranch) (_ *proto.ClusterMap,
 
 // committed reports whether pageservers can reach lsn even if t's compute never returns.
 func (c *controller) committed(t *proto.Timeline, lsn wal.LSN) bool {
-	return lsn <= t.UploadedLSN || t.Membership.Quorum(func(member proto.Member) bool {
+	return lsn <= t.UploadedLSN || t.Membership.Quorum(c.cfg.Quorum.Size, func(member proto.Member) bool {
 		s := c.reportedCopy(member.Node, t)
 		return s != nil && s.Member == member && s.CommitLSN >= lsn
 	})
@@ -101,13 +100,13 @@ func (c *controller) moveShard(req *proto.MoveShard) (*proto.ClusterMap, error) 
 }
 
 func (c *controller) moveSafekeepers(req *proto.MoveSafekeepers) (*proto.ClusterMap, error) {
-	var wanted [config.Zones]string
+	wanted, slots := map[int]string{}, c.cfg.Quorum.Members
 	for _, name := range req.Nodes {
 		i := slices.Index(c.cfg.Safekeepers, name)
-		if i < 0 || wanted[i%config.Zones] != "" {
-			return nil, fmt.Errorf("%w: choose at most one safekeeper per zone from %q", rpc.Invalid, c.cfg.Safekeepers)
+		if i < 0 || wanted[i%slots] != "" {
+			return nil, fmt.Errorf("%w: choose from %q, at most one for each of the %d slots", rpc.Invalid, c.cfg.Safekeepers, slots)
 		}
-		wanted[i%config.Zones] = name
+		wanted[i%slots] = name
 	}
 	t := c.current.Timeline(req.Timeline)
 	if t == nil {

@@ -52,7 +52,7 @@ type node struct {
 
 // timelineState is the controller's volatile state for a timeline.
 type timelineState struct {
-	wanted [config.Zones]string // safekeepers that an operator asked for
+	wanted map[int]string // by slot: safekeepers that an operator asked for
 	sync   syncPoint
 	retention
 }
@@ -113,6 +113,9 @@ func (c *controller) load() (err error) {
 
 func (c *controller) checkNodes(m *proto.ClusterMap) error {
 	for _, t := range m.Timelines {
+		if n := len(t.Membership.Members); n > 0 && n != c.cfg.Quorum.Members {
+			return fmt.Errorf("timeline %q has %d members; configure the quorum that it was created with", t.Name, n)
+		}
 		for _, name := range t.Membership.Nodes() {
 			if !slices.Contains(c.cfg.Safekeepers, name) {
 				return fmt.Errorf("timeline %q is stored on safekeeper %q; add it to the configuration", t.Name, name)

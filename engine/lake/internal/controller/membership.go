@@ -3,14 +3,13 @@ package controller
 import (
 	"slices"
 
-	"tornpage/engine/lake/config"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/wal"
 )
 
-// syncPoint is what a majority of the new safekeepers must reach before the old
-// ones may leave. It is taken from a majority of the old set that has entered the
-// joint generation, and so covers every vote and commit of earlier generations.
+// syncPoint is what a quorum of the new safekeepers must reach before the old ones may
+// leave. It is taken from old members that have entered the joint generation. They meet
+// every quorum, and so it covers every vote and commit of earlier generations.
 type syncPoint struct {
 	generation uint64
 	term       uint64
@@ -46,24 +45,16 @@ func (c *controller) memberStates(t *proto.Timeline, set []proto.Member) (states
 	return states
 }
 
-// majority reports whether the reported states of most of set satisfy ok.
-func (c *controller) majority(t *proto.Timeline, set []proto.Member, ok func(*proto.CopyState) bool) bool {
-	return proto.Majority(set, func(member proto.Member) bool {
-		s := c.reportedCopy(member.Node, t)
-		return s != nil && s.Member == member && ok(s)
-	})
-}
-
-// preferred returns the safekeeper that should store t in a zone: the operator's
+// preferred returns the safekeeper that should store t in a slot: the operator's
 // choice, else the present member, else a spare. It returns "" if none is online.
-func (c *controller) preferred(t *proto.Timeline, zone int) string {
-	if name := c.stateOf(t.ID).wanted[zone]; c.online(name) {
+func (c *controller) preferred(t *proto.Timeline, slot int) string {
+	if name := c.stateOf(t.ID).wanted[slot]; c.online(name) {
 		return name
 	}
-	if members := t.Membership.Members; len(members) > 0 && c.online(members[zone].Node) {
-		return members[zone].Node
+	if members := t.Membership.Members; len(members) > 0 && c.online(members[slot].Node) {
+		return members[slot].Node
 	}
-	for i := zone; i < len(c.cfg.Safekeepers); i += config.Zones {
+	for i := slot; i < len(c.cfg.Safekeepers); i += c.cfg.Quorum.Members {
 		if c.online(c.cfg.Safekeepers[i]) {
 			return c.cfg.Safekeepers[i]
 		}
@@ -80,7 +71,7 @@ func (c *controller) directives(name string) (list []proto.Directive) {
 	for i := range c.current.Timelines {
 		t := &c.current.Timelines[i]
 		d := proto.Directive{Timeline: t.ID, MinTerm: c.stateOf(t.ID).sync.term}
-		d.Create = !t.Membership.Joint() && c.preferred(t, index%config.Zones) == name
+		d.Create = !t.Membership.Joint() && c.preferred(t, index%c.cfg.Quorum.Members) == name
 		archiver := ""
 		for _, s := range c.memberStates(t, slices.Concat(t.Membership.Members, t.Membership.Next)) {
 			if archiver == "" && c.online(s.Member.Node) {
@@ -107,15 +98,15 @@ func (c *controller) placeTimeline(t *proto.Timeline) {
 		}
 		return
 	}
-	next := make([]proto.Member, config.Zones)
+	next := make([]proto.Member, c.cfg.Quorum.Members)
 	copy(next, old.Members)
-	for zone := range next {
-		if name := c.preferred(t, zone); name != "" {
+	for slot := range next {
+		if name := c.preferred(t, slot); name != "" {
 			s := c.reportedCopy(name, t)
 			if s == nil {
 				return // its next heartbeat creates the copy
 			}
-			next[zone] = s.Member
+			next[slot] = s.Member
 		}
 	}
 	switch {
@@ -131,7 +122,10 @@ func (c *controller) placeTimeline(t *proto.Timeline) {
 // newSetCaughtUp reports whether a joint membership can end.
 func (c *controller) newSetCaughtUp(t *proto.Timeline) bool {
 	sync := &c.stateOf(t.ID).sync
-	if states := c.memberStates(t, t.Membership.Members); len(states) > len(t.Membership.Members)/2 {
+
+	// Waiting for a whole quorum of the old set would keep 3 of 3 from ever replacing a lost copy.
+	meetsEveryQuorum := c.cfg.Quorum.Members - c.cfg.Quorum.Size + 1
+	if states := c.memberStates(t, t.Membership.Members); len(states) >= meetsEveryQuorum {
 		now := syncPoint{generation: t.Membership.Generation}
 		for _, s := range states {
 			now.term, now.commitLSN = max(now.term, s.Term), max(now.commitLSN, s.CommitLSN)
@@ -139,14 +133,15 @@ func (c *controller) newSetCaughtUp(t *proto.Timeline) bool {
 				now.position = s.LogPosition()
 			}
 		}
-		// Any majority's point is safe. Keep the lowest: a higher one may include an
+		// Any such point is safe. Keep the lowest: a higher one may include an
 		// uncommitted tail that has since been lost.
 		if sync.generation != now.generation || now.position.Less(sync.position) || now.commitLSN < sync.commitLSN {
 			*sync = now
 			c.heartbeatNow()
 		}
 	}
-	return sync.generation == t.Membership.Generation && c.majority(t, t.Membership.Next, func(s *proto.CopyState) bool {
-		return s.Term >= sync.term && !s.LogPosition().Less(sync.position) && s.CommitLSN >= sync.commitLSN
+	caughtUp := slices.DeleteFunc(c.memberStates(t, t.Membership.Next), func(s *proto.CopyState) bool {
+		return s.Term < sync.term || s.LogPosition().Less(sync.position) || s.CommitLSN < sync.commitLSN
 	})
+	return sync.generation == t.Membership.Generation && len(caughtUp) >= c.cfg.Quorum.Size
 }

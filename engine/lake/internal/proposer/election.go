@@ -143,11 +143,11 @@ func (p *Proposer) poll(term uint64) []*proto.CopyState {
 	voted := func(m proto.Member) bool {
 		return slices.ContainsFunc(voters, func(s *proto.CopyState) bool { return s.Member == m })
 	}
-	for pending > 0 && !req.Membership.Quorum(voted) {
+	for pending > 0 && !req.Membership.Quorum(p.cfg.Quorum.Size, voted) {
 		p.changed.Wait()
 	}
 	open = false
-	if !req.Membership.Quorum(voted) || p.client.Err() != nil {
+	if !req.Membership.Quorum(p.cfg.Quorum.Size, voted) || p.client.Err() != nil {
 		return nil
 	}
 	return voters

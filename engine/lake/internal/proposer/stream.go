@@ -1,8 +1,10 @@
 package proposer
 
 import (
+	"fmt"
 	"slices"
 
+	"tornpage/engine"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/lake/internal/rpc"
 	"tornpage/engine/wal"
@@ -193,6 +195,12 @@ func (p *Proposer) keepAlive() {
 }
 
 func (p *Proposer) acknowledge(s *stream, flushed wal.LSN) {
+	if flushed > p.End() { // two computes can win one term if a quorum is no majority
+		p.closeStreams()
+		p.owner.Fenced(fmt.Errorf("%w: %s has WAL that another compute wrote in this one's term", engine.ErrFenced, s.member.Node))
+		return
+	}
+
 	s.ackedLSN = flushed
 	if lsn := p.quorumLSN(); p.started && lsn > p.commitLSN {
 		p.commit(lsn)
@@ -201,7 +209,7 @@ func (p *Proposer) acknowledge(s *stream, flushed wal.LSN) {
 }
 
 func (p *Proposer) quorum(agrees func(*stream) bool) bool {
-	return p.membership.Quorum(func(m proto.Member) bool {
+	return p.membership.Quorum(p.cfg.Quorum.Size, func(m proto.Member) bool {
 		return slices.ContainsFunc(p.streams, func(s *stream) bool { return s.member == m && agrees(s) })
 	})
 }

@@ -83,7 +83,7 @@ func (m *Member) Fields(c *codec.Codec) {
 }
 
 // Membership says which safekeepers store a timeline. Its slices are indexed by
-// zone and never modified in place.
+// slot and never modified in place.
 type Membership struct {
 	Generation uint64 // 0: the timeline has no safekeepers yet
 	Members    []Member
@@ -118,20 +118,20 @@ func (m *Membership) Nodes() []string {
 	return nodes
 }
 
-// Quorum reports whether agrees holds for a majority of each set.
-func (m *Membership) Quorum(agrees func(Member) bool) bool {
-	return Majority(m.Members, agrees) && (!m.Joint() || Majority(m.Next, agrees))
+// Quorum reports whether agrees holds for size members of each set.
+func (m *Membership) Quorum(size int, agrees func(Member) bool) bool {
+	return atLeast(size, m.Members, agrees) && (!m.Joint() || atLeast(size, m.Next, agrees))
 }
 
-// Majority reports whether agrees holds for more than half of set.
-func Majority(set []Member, agrees func(Member) bool) bool {
+// atLeast reports whether agrees holds for size or more members of set.
+func atLeast(size int, set []Member, agrees func(Member) bool) bool {
 	n := 0
 	for _, member := range set {
 		if agrees(member) {
 			n++
 		}
 	}
-	return n > len(set)/2
+	return n >= size
 }
 
 // CopyState is the durable state of a safekeeper's copy of a timeline.

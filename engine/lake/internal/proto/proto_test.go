@@ -47,6 +47,6 @@ func FuzzMessages(f *testing.F) {
 func TestJointQuorumNeedsBothMajorities(t *testing.T) {
 	m := proto.Membership{Members: []proto.Member{{"a", 1}, {"b", 2}, {"c", 4}}, Next: []proto.Member{{"a", 1}, {"b", 2}, {"c", 8}}}
 	for copies, want := range map[uint64]bool{1 | 2: true, 1 | 4: false, 1 | 8: false, 4 | 8: false, 1 | 4 | 8: true} {
-		require.Equal(t, want, m.Quorum(func(m proto.Member) bool { return m.Copy&copies != 0 }), "copies %04b", copies)
+		require.Equal(t, want, m.Quorum(2, func(m proto.Member) bool { return m.Copy&copies != 0 }), "copies %04b", copies)
 	}
 }
