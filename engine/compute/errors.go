@@ -25,6 +25,7 @@ var codes = []struct {
 	{table.ErrConflict, db.CodeSerialization, "try the transaction again"},
 	{txn.ErrDeadlock, db.CodeDeadlock, "try the transaction again"},
 	{errConflict, db.CodeSerialization, "begin the transaction anew; if it must read for longer, set feedback.every or read on the writer"},
+	{txn.ErrRowLocked, db.CodeLocked, ""},
 	{errCancelled, db.CodeCancelled, ""},
 	{table.ErrUnique, db.CodeUnique, ""},
 	{row.ErrNull, db.CodeNotNull, ""},

@@ -145,6 +145,7 @@ func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 		return nil
 	}
 	var err error
+	s.x.Owner().NoRowWait = st.NoWait || st.SkipLocked
 	switch {
 	case st.ByRowID && st.LogLockIfChanged:
 		id = table.RowID(st.Key[0].N)
@@ -165,8 +166,13 @@ func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 	default:
 		err = t.Scan(s.x, scanOf(st), emit)
 	}
+	s.x.Owner().NoRowWait = false
+
 	if r := out.Last(); !r.More {
 		r.Next = r.Next[:0]
+	}
+	if st.SkipLocked && errors.Is(err, txn.ErrRowLocked) {
+		return nil
 	}
 	return err
 }

@@ -30,11 +30,12 @@ const (
 	CodeClosed       // the server does not serve (any more)
 	CodeCancelled    // the client is gone, or asked for it
 	CodeReadOnly     // a replica changes nothing: ask the writer
+	CodeLocked       // NoWait has met a locked row
 	codes
 )
 
 var codeNames = [codes]string{"no error", "serialization conflict", "deadlock", "unique violation", "not null", "no such table",
-	"no such index", "exists", "bad request", "limit", "disk full", "in failed transaction", "not supported", "storage", "closed", "cancelled", "read-only"}
+	"no such index", "exists", "bad request", "limit", "disk full", "in failed transaction", "not supported", "storage", "closed", "cancelled", "read-only", "lock not available"}
 
 // String names the code.
 func (c Code) String() string {

@@ -142,6 +142,9 @@ type Stmt struct {
 	// Confirm makes an Insert also log the record that ends PostgreSQL's INSERT ... ON CONFLICT.
 	// A backend may ignore it.
 	Confirm bool
+	// A Get by row ID normally waits for a row that another transaction has locked. With
+	// NoWait it fails with CodeLocked instead, and with SkipLocked it returns no row.
+	NoWait, SkipLocked bool
 }
 
 // Reset makes s an empty statement of a kind, and keeps its memory.

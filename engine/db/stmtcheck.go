@@ -46,12 +46,14 @@ const (
 	fAsync
 	fLogLockIfChanged
 	fConfirm
-	fAll = fConfirm<<1 - 1
+	fNoWait
+	fSkipLocked
+	fAll = fSkipLocked<<1 - 1
 )
 
 var fieldNames = [...]string{"level", "name", "table", "index", "table definition", "index definition", "row", "key", "from", "to",
 	"sets", "limit", "after", "desc", "heap", "for update", "from inclusive", "to inclusive", "columns", "where",
-	"snapshot", "snapshot", "with row ID", "by row ID", "async", "log lock if changed", "confirm"}
+	"snapshot", "snapshot", "with row ID", "by row ID", "async", "log lock if changed", "confirm", "no wait", "skip locked"}
 
 const fRead = fLimit | fAfter | fForUpdate | fColumns | fWhere | fSnapshotLow | fSnapshotHigh | fWithRowID
 
@@ -65,7 +67,7 @@ var kindFields = [kinds]struct{ need, may uint32 }{
 	CreateIndex: {fTable | fNewIndex, 0},
 	DropTable:   {fTable, 0},
 	Insert:      {fTable | fRow, fAsync | fConfirm},
-	Get:         {fTable | fKey, fIndex | fRead | fByRowID | fLogLockIfChanged},
+	Get:         {fTable | fKey, fIndex | fRead | fByRowID | fLogLockIfChanged | fNoWait | fSkipLocked},
 	Update:      {fTable | fKey | fSets, fIndex | fByRowID | fAsync | fLogLockIfChanged},
 	Delete:      {fTable | fKey, fIndex | fByRowID | fAsync | fLogLockIfChanged},
 	Scan:        {fTable, fIndex | fFrom | fFromIn | fTo | fToIn | fDesc | fHeap | fRead},
@@ -79,7 +81,7 @@ func (s *Stmt) fields() (f uint32) {
 	for i, there := range [...]bool{s.Level != 0, s.Name != "", s.Table != "", s.Index != "", s.Def != nil, s.NewIndex != nil,
 		len(s.Row) > 0, len(s.Key) > 0, len(s.From.Key) > 0, len(s.To.Key) > 0, len(s.Sets) > 0, s.Limit != 0, len(s.After) > 0,
 		s.Desc, s.Heap, s.ForUpdate, s.From.Inclusive, s.To.Inclusive, len(s.Columns) > 0, len(s.Where) > 0,
-		s.Snapshot&1 != 0, s.Snapshot&2 != 0, s.WithRowID, s.ByRowID, s.Async, s.LogLockIfChanged, s.Confirm} {
+		s.Snapshot&1 != 0, s.Snapshot&2 != 0, s.WithRowID, s.ByRowID, s.Async, s.LogLockIfChanged, s.Confirm, s.NoWait, s.SkipLocked} {
 		if there {
 			f |= 1 << i
 		}
@@ -113,6 +115,8 @@ func (s *Stmt) Validate() error {
 		return fmt.Errorf("%v with snapshot mode %d, at most %d", s.Kind, s.Snapshot, LatestSnapshot)
 	case s.ByRowID && (len(s.Key) != 1 || f&(fIndex|fAfter) != 0 || s.Kind == Get && !s.ForUpdate):
 		return fmt.Errorf("%v by row ID needs one key value and no index or position, and a get must be for update", s.Kind)
+	case (s.NoWait || s.SkipLocked) && !s.ByRowID:
+		return fmt.Errorf("%v with no wait or skip locked needs a row ID", s.Kind)
 	case s.Def != nil:
 		return s.Def.Validate()
 	}

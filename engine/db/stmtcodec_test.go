@@ -217,6 +217,7 @@ func TestStmtValidate(t *testing.T) {
 		"savepoint without name":                                  {Kind: db.Savepoint},
 		"commit with table, which it has no use for":              {Kind: db.Commit, Table: "t"},
 		"insert without row":                                      {Kind: db.Insert, Table: "t"},
+		"get with no wait or skip locked needs a row ID":          {Kind: db.Get, Table: "t", Key: one, ForUpdate: true, NoWait: true},
 		"get without key":                                         {Kind: db.Get, Table: "t"},
 		"update without sets":                                     {Kind: db.Update, Table: "t", Key: one},
 		"delete with for update, which it has no use for":         {Kind: db.Delete, Table: "t", Key: one, ForUpdate: true},

@@ -8,9 +8,22 @@ import (
 
 	"tornpage/engine/db"
 	"tornpage/engine/ndb"
+	"tornpage/engine/ndb/internal/proto"
 	"tornpage/engine/row"
 	"tornpage/sim"
 )
+
+func TestLocksThatDoNotWaitAreRefused(t *testing.T) {
+	c := startCluster(t, testConfig(2, 2, 0, 1))
+	defer c.Close()
+	c.execute("sql1", parse([]string{"create", "t"})...)
+
+	for _, noWait := range []bool{false, true} {
+		lock := db.Stmt{Kind: db.Get, Table: "t", ForUpdate: true, NoWait: noWait, SkipLocked: !noWait}
+		lock.ByRowID, lock.Key = true, []row.Value{row.NewBytea([]byte{proto.RowPrefix})}
+		require.ErrorContains(t, c.execute("sql1", lock).Last().Err, "not supported: NOWAIT or SKIP LOCKED on ndb")
+	}
+}
 
 // DDL locks a table, copies it, and points the SQL catalog to the copy. A writer that got
 // the lock next, and still read the old catalog, would commit into the table that is dropped.

@@ -51,6 +51,8 @@ func (s *session) read(t *proto.Schema, st *db.Stmt, out *db.Results) (err error
 	}
 	switch {
 	case err != nil:
+	case st.NoWait || st.SkipLocked:
+		err = db.Errorf(db.CodeNotSupported, "use a plain FOR UPDATE, or another design", "NOWAIT or SKIP LOCKED on ndb")
 	case key == nil:
 		err = s.readRange(t, st, out)
 	case st.ForUpdate:

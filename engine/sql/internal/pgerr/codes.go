@@ -80,6 +80,7 @@ const (
 	WrongObjectState       = "55000"
 	ObjectInUse            = "55006"
 	ReadOnlySetting        = "55P02"
+	LockNotAvailable       = "55P03"
 	QueryCanceled          = "57014"
 	Shutdown               = "57P01"
 	CannotConnectNow       = "57P03"

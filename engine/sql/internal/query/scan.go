@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sqlc-dev/oliphant/ast"
+
 	"tornpage/engine/db"
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
@@ -18,7 +20,8 @@ type scanOptions struct {
 	limited bool      // the reader will probably stop early
 	// changing says that the rows are locked only to be changed. PostgreSQL takes
 	// and logs no lock for that, unless it has to check a row again.
-	changing bool
+	changing   bool
+	waitPolicy ast.LockWaitPolicy // for a row that another transaction has locked
 }
 
 // scan reads a table. The backend narrows the rows by index ranges and simple
@@ -196,17 +199,23 @@ func (s *scan) address(x *execution, st *db.Stmt) bool {
 // the row still exists and satisfies the conditions, and whether it has changed.
 func (s *scan) lock(x *execution) (found, changed bool) {
 	st := db.Stmt{Kind: db.Get, ForUpdate: true, WithRowID: true, LogLockIfChanged: s.changing}
+	st.NoWait = s.waitPolicy == ast.LockWaitPolicy_LockWaitError
+	st.SkipLocked = s.waitPolicy == ast.LockWaitPolicy_LockWaitSkip
 	if !x.Check(x.Interrupted()) || !s.address(x, &st) {
 		return false, false
 	}
-	x.Check(x.Conn.Scan(st, func(values []row.Value) bool {
+	err := x.Conn.Scan(st, func(values []row.Value) bool {
 		for i := range s.table.Columns {
 			changed = changed || !identical(x.slots[s.slots.from+i], s.table.Columns[i].Load(values[i], x.Names.Catalog))
 		}
 		s.load(x, values)
 		found = !changed || x.holds(s.conditions)
 		return false
-	}))
+	})
+	if pgerr.Is(err, pgerr.LockNotAvailable) { // the backend does not know the table's SQL name
+		x.Fail(pgerr.LockNotAvailable, "could not obtain lock on row in relation %q", s.table.Name)
+	}
+	x.Check(err)
 	return found, changed
 }
 

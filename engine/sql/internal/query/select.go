@@ -37,6 +37,7 @@ type selection struct {
 	order                      []sortKey
 	limit, offset              *expr
 	grouped, distinct, locking bool
+	waitPolicy                 ast.LockWaitPolicy
 }
 
 // query binds SELECT or VALUES. Untyped results take the types of wanted, if given.
@@ -239,7 +240,7 @@ func (b *binder) rowCount(s *selection, n *ast.Node, clause string) *expr {
 func (b *binder) locking(s *selection, clauses []*ast.Node) {
 	for _, item := range clauses {
 		clause := item.GetLockingClause()
-		b.Use(clause, "Strength")
+		b.Use(clause, "Strength", "WaitPolicy")
 		switch {
 		case clause.Strength < ast.LockClauseStrength_LCS_FORNOKEYUPDATE:
 			b.Unsupported("FOR SHARE")
@@ -249,6 +250,7 @@ func (b *binder) locking(s *selection, clauses []*ast.Node) {
 			b.Check(b.names.Require(s.from.table, catalog.Update))
 		}
 		s.locking, b.plan.Locking = true, true
+		s.waitPolicy = max(s.waitPolicy, clause.WaitPolicy) // NOWAIT overrides SKIP LOCKED
 	}
 }
 

@@ -23,6 +23,7 @@ var sqlStates = map[db.Code]string{
 	db.CodeNotSupported:  pgerr.FeatureNotSupported,
 	db.CodeStorage:       pgerr.IOError,
 	db.CodeReadOnly:      pgerr.ReadOnlyTransaction,
+	db.CodeLocked:        pgerr.LockNotAvailable,
 }
 
 // Canceled returns the error of a statement that the client canceled.

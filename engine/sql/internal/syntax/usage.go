@@ -145,7 +145,7 @@ var featureNames = map[string]string{
 	"A_ArrayExpr": "ARRAY", "A_Indirection": "a subscript or field selection", "Indirection": "a subscript or field selection",
 	"ArrayBounds": "an array type", "RowExpr": "a row constructor", "MultiAssignRef": "assignment to a list of columns",
 	"FuncCall": "a function call", "Over": "a window function (OVER)", "AggOrder": "ORDER BY in an aggregate",
-	"WaitPolicy": "NOWAIT or SKIP LOCKED", "LockedRels": "FOR UPDATE OF", "IsNatural": "NATURAL JOIN", "Lateral": "LATERAL",
+	"LockedRels": "FOR UPDATE OF", "IsNatural": "NATURAL JOIN", "Lateral": "LATERAL",
 	"UseOp": "ORDER BY USING", "RangeTableSample": "TABLESAMPLE", "GroupingSet": "GROUPING SETS, ROLLUP or CUBE",
 	"Catalogname": "a database name before a table", "InhRelations": "INHERITS or PARTITION OF", "Partspec": "PARTITION BY",
 	"Oncommit": "ON COMMIT", "Tablespacename": "TABLESPACE", "CollClause": "COLLATE", "Concurrent": "CONCURRENTLY",
