@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/dbrun/deploy"
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/replay/inspect"
 	"tornpage/internal/reseed"
 	"tornpage/internal/testtier"
 )
@@ -226,7 +227,7 @@ func TestUntil(t *testing.T) {
 	require.Contains(t, stdout, "\ndb-m/data/control ")
 	require.Contains(t, stderr, "dlv debug ./cmd/tornpage -- replay lost.bundle --break "+at)
 	stdout, _, _ = call("replay", "lost.bundle", "--until", at, "--json", "--files")
-	var j runs.MomentJSON
+	var j inspect.MomentJSON
 	require.NoError(t, json.Unmarshal([]byte(stdout), &j))
 	require.Equal(t, at, fmt.Sprint(j.Event))
 	require.Equal(t, "db", j.Processes[0].Name)

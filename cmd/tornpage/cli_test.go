@@ -339,7 +339,7 @@ func TestWords(t *testing.T) {
 	require.Equal(t, "2,000x", app.SpeedUp(4000*time.Second, 2*time.Second))
 	require.Equal(t, "1.5x", app.SpeedUp(3*time.Second, 2*time.Second))
 	require.Equal(t, "?x", app.SpeedUp(time.Second, 0))
-	require.Equal(t, "none", app.Wrap(nil))
+	require.Equal(t, "none", format.WrapList(nil))
 }
 
 // Progress is for terminals, and waits.

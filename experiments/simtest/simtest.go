@@ -30,14 +30,14 @@ func Builtin(t testing.TB, name string, options ...Option) {
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Deterministic: true, Program: "tornpage"}, options)
+	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Deterministic: true, Shell: openShell}, options)
 }
 
 // RunScenario is Builtin for a scenario that experiments.Compose made, such as your own design under a built-in workload.
 // Some seeds run twice, to verify that the design is deterministic.
 func RunScenario(t testing.TB, sc experiments.Scenario, options ...Option) {
 	t.Helper()
-	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Program: driver.OwnProgram}, options)
+	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Shell: openShell}, options)
 }
 
 // Option changes what a test runs or demands. All but App can be given several times.

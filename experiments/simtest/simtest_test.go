@@ -143,7 +143,7 @@ func TestManual(t *testing.T) {
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
 	failure := builtin(t, "", "local/register", noImages, powerCut)
-	failure.requireFailure(t, "--shell")
+	failure.requireFailure(t, "-tornpage.shell")
 	compareExcerpt(t, filepath.Join(root, "docs/testing.md"), failure.log)
 	compareExcerpt(t, filepath.Join(root, "README.md"), failure.log)
 

@@ -121,3 +121,11 @@ func CSVText(s string) string {
 	}
 	return s
 }
+
+// Ungrouped undoes Count. Any other text is returned unchanged.
+func Ungrouped(text string) string {
+	if n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64); err == nil && Count(n) == text {
+		return fmt.Sprint(n)
+	}
+	return text
+}

@@ -40,3 +40,25 @@ func Columns(s string) int {
 	}
 	return n
 }
+
+// WrapList puts words with commas into lines that leave room for an indent; of nothing it makes "none".
+func WrapList(words []string) string {
+	var b strings.Builder
+	width := 0
+	for i, w := range words {
+		switch {
+		case i == 0:
+		case width+len(w) > 63:
+			b.WriteString(",\n")
+			width = 0
+		default:
+			b.WriteString(", ")
+		}
+		b.WriteString(w)
+		width += len(w) + 2
+	}
+	if len(words) == 0 {
+		return "none"
+	}
+	return b.String()
+}

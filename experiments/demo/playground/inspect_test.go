@@ -44,7 +44,7 @@ func inspectPlan(t testing.TB, text string) inspectedRun {
 	rerun, err := sc.Harness().Trace(plan, run.Options{Pages: pages})
 	require.NoError(t, err)
 	require.Equal(t, r.Result.Hash, rerun.Hash, "following pages changes nothing")
-	replay, err := moment.Record(t.Context(), sc, r.Result.Plan)
+	replay, err := moment.Record(t.Context(), sc.Harness(), r.Result.Plan)
 	require.NoError(t, err)
 	return inspectedRun{r, sc, replay, pages}
 }

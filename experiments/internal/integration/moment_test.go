@@ -42,7 +42,7 @@ func measurePlan(t *testing.T, text string) (experiments.Scenario, faults.Plan, 
 func recordPlan(t *testing.T, text string) *moment.Replay {
 	t.Helper()
 	sc, p := parsePlan(t, text)
-	r, err := moment.Record(t.Context(), sc, p)
+	r, err := moment.Record(t.Context(), sc.Harness(), p)
 	require.NoError(t, err)
 	return r
 }

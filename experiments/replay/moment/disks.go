@@ -27,7 +27,7 @@ func (m *Moment) Disks(look func(Disks)) error {
 	}
 
 	hasLooked := false
-	_, err := m.scenario.Trace(m.Run.Plan, run.Options{SkipStatements: true, Trace: func(w *sim.World, e *trace.Event) {
+	_, err := m.Scenario.Trace(m.Run.Plan, run.Options{SkipStatements: true, Trace: func(w *sim.World, e *trace.Event) {
 		if e.N == stop && time.Duration(e.At) == m.Events[stop-1].At {
 			look(Disks{w})
 			hasLooked = true

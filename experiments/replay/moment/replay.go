@@ -6,7 +6,6 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/wal"
-	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/oracle"
 	"tornpage/experiments/harness/narrative"
@@ -18,10 +17,10 @@ import (
 
 // Replay is a finished run with all its events, pages and WAL records.
 type Replay struct {
-	Run    *run.Traced
-	Events []narrative.Event // the one with number n has the index n-1
+	Scenario run.Scenario
+	Run      *run.Traced
+	Events   []narrative.Event // the one with number n has the index n-1
 
-	scenario experiments.Scenario
 	pages    pagehistory.History
 	writer   []checkers.Observation // the WAL positions that writers reached, in order
 	reported []checkers.Observation // those that servers sent in messages, in order
@@ -30,8 +29,8 @@ type Replay struct {
 }
 
 // Record runs a plan. The error is about the plan.
-func Record(ctx context.Context, sc experiments.Scenario, p faults.Plan) (r *Replay, err error) {
-	r = &Replay{scenario: sc}
+func Record(ctx context.Context, sc run.Scenario, p faults.Plan) (r *Replay, err error) {
+	r = &Replay{Scenario: sc}
 	messages := &describer{lakeCalls: map[lakeCall]string{}, report: func(o checkers.Observation) { r.reported = append(r.reported, o) }}
 	transcript := &narrative.Transcript{Describe: messages.describe}
 	witness := &oracle.Witness{

@@ -86,6 +86,7 @@
 //	-tornpage.shrink=0    do not shrink; else a number of runs, or a time for the whole report
 //	-tornpage.nearby=200  run so many schedules near each saved plan; 0: none
 //	-tornpage.report=DIR  write a failure's HTML report and bundle, or the report of a pass
+//	-tornpage.shell       open that run in the shell, in package simtest only; Linux allows piped commands
 //
 // # Not promised
 //

@@ -118,7 +118,7 @@ func (s Scenario) Spec(name string) (userrun.Spec, error) {
 // your own storage under a built-in workload. It takes the options of package simtest.
 func RunScenario(t testing.TB, sc interface{ Harness() run.Scenario }, options ...func(*driver.Choices)) {
 	t.Helper()
-	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc, Program: driver.OwnProgram}, options)
+	driver.RunDesign(t, driver.Config{Scenario: sc.Harness(), Composed: sc}, options)
 }
 
 // Setting is what the plan of this run says for one of Scenario.Settings. m is

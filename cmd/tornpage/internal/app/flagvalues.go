@@ -23,7 +23,7 @@ func AcceptPlanUnits(c *cobra.Command) {
 		}
 		switch f.Value.Type() {
 		case "int", "int64", "uint64":
-			f.Value = translatedValue{f.Value, Ungrouped}
+			f.Value = translatedValue{f.Value, format.Ungrouped}
 		case "duration":
 			f.Value = translatedValue{f.Value, goDuration}
 			if f.DefValue == "0s" {
@@ -54,14 +54,6 @@ type translatedValue struct {
 }
 
 func (v translatedValue) Set(text string) error { return v.Value.Set(v.translate(text)) }
-
-// Ungrouped undoes count. Any other text is returned unchanged.
-func Ungrouped(text string) string {
-	if n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64); err == nil && format.Count(n) == text {
-		return fmt.Sprint(n)
-	}
-	return text
-}
 
 // goDuration rewrites a plan's duration for time.ParseDuration. Any other text is
 // returned unchanged.

@@ -141,28 +141,6 @@ func (a *App) Renamed(text string) string {
 // WrapAt is the width of a paragraph, which leaves room for an indent or a table's first column.
 const WrapAt = 66
 
-// Wrap puts words with commas into lines; of nothing it makes "none".
-func Wrap(words []string) string {
-	var b strings.Builder
-	width := 0
-	for i, w := range words {
-		switch {
-		case i == 0:
-		case width+len(w) > WrapAt-3:
-			b.WriteString(",\n")
-			width = 0
-		default:
-			b.WriteString(", ")
-		}
-		b.WriteString(w)
-		width += len(w) + 2
-	}
-	if len(words) == 0 {
-		return "none"
-	}
-	return b.String()
-}
-
 // Quote is a word as a shell takes it.
 func Quote(s string) string { return shell.Quote(s) }
 

@@ -10,6 +10,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/replay/inspect"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )
@@ -205,11 +206,11 @@ func settingsApart(a, b faults.Plan) []settingDiff {
 func stepsApart(a, b faults.Plan) []string {
 	var theirs []string
 	for _, s := range b.Steps {
-		theirs = append(theirs, stepLine(s))
+		theirs = append(theirs, inspect.StepLine(s))
 	}
 	apart := []string{}
 	for _, s := range a.Steps {
-		line := stepLine(s)
+		line := inspect.StepLine(s)
 		if i := slices.Index(theirs, line); i >= 0 {
 			theirs = slices.Delete(theirs, i, i+1)
 		} else {
@@ -217,9 +218,4 @@ func stepsApart(a, b faults.Plan) []string {
 		}
 	}
 	return apart
-}
-
-func stepLine(s faults.Step) string {
-	s.Comment = nil
-	return strings.Join(strings.Fields(s.String()), " ")
 }

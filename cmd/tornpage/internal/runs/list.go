@@ -139,7 +139,7 @@ func printOverview(a *app.App) {
 	if program.IsExtended() {
 		printTests(a)
 	}
-	fmt.Fprintf(a.Out, "\nKinds of fault\n  %s\n", app.Indent(app.Wrap(names(faults.Kinds())), 2))
+	fmt.Fprintf(a.Out, "\nKinds of fault\n  %s\n", app.Indent(format.WrapList(names(faults.Kinds())), 2))
 }
 
 func listJSON(a *app.App, scenarios ...ScenarioJSON) error {
@@ -184,7 +184,7 @@ func settings(sc experiments.Scenario, line scenario.Line) (all []settingJSON) {
 func printTolerated(a *app.App, budget []string) {
 	fmt.Fprintf(a.Out, "  Tolerated faults\n")
 	for _, b := range budget {
-		fmt.Fprintf(a.Out, "    %s\n", app.Indent(app.Wrap(strings.Split(b, ", ")), 4))
+		fmt.Fprintf(a.Out, "    %s\n", app.Indent(format.WrapList(strings.Split(b, ", ")), 4))
 	}
 	fmt.Fprintln(a.Out)
 }
@@ -223,6 +223,6 @@ func printTests(a *app.App) {
 		}
 	}
 	if len(tests) > 0 {
-		fmt.Fprintf(a.Out, "\nScenarios of Go tests\n  %s\n", app.Indent(app.Wrap(tests), 2))
+		fmt.Fprintf(a.Out, "\nScenarios of Go tests\n  %s\n", app.Indent(format.WrapList(tests), 2))
 	}
 }

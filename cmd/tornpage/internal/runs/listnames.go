@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/runner"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // namesJSON is what the steps of a plan can name.
@@ -55,5 +56,5 @@ func (n *namesJSON) print(a *app.App, required []string) {
 			marks[i] += "*"
 		}
 	}
-	fmt.Fprintf(a.Out, "\n  Marks that a step can wait for (*: a hunt must reach it; run --marks shows more)\n    %s\n\n", app.Indent(app.Wrap(marks), 4))
+	fmt.Fprintf(a.Out, "\n  Marks that a step can wait for (*: a hunt must reach it; run --marks shows more)\n    %s\n\n", app.Indent(format.WrapList(marks), 4))
 }

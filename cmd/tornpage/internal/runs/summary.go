@@ -10,6 +10,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/replay/inspect"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )
@@ -139,7 +140,7 @@ func qualifyingRows(m *run.Traced) (rows [][2]string) {
 	}
 	if run.Exceptions(m.Checks()) != nil {
 		if unsafe := m.UnsafeSettings(); unsafe != nil {
-			rows = append(rows, [2]string{"unsafe", app.Wrap(unsafe)})
+			rows = append(rows, [2]string{"unsafe", format.WrapList(unsafe)})
 		}
 	}
 	for _, d := range demandsOf(m) {
@@ -153,7 +154,7 @@ func summaryRows(m *run.Traced, wall time.Duration, w *watchFlags) [][2]string {
 	rows := [][2]string{{"scenario", describeScenario(m)}}
 	addChecks := func(label string, r checkers.Result) {
 		if names := checksWith(m.Checks(), r); len(names) > 0 {
-			rows = append(rows, [2]string{label, app.Wrap(names)})
+			rows = append(rows, [2]string{label, format.WrapList(names)})
 		}
 	}
 	addChecks("failed", checkers.Broken)
@@ -176,7 +177,7 @@ func summaryRows(m *run.Traced, wall time.Duration, w *watchFlags) [][2]string {
 		for _, name := range sortedKeys(m.Marks) {
 			marks = append(marks, name+" "+format.Count(m.Marks[name]))
 		}
-		rows = append(rows, [2]string{"marks", app.Wrap(marks)})
+		rows = append(rows, [2]string{"marks", format.WrapList(marks)})
 	}
 	return append(rows, [][2]string{
 		{"time", fmt.Sprintf("%s simulated in %s (%s real time)", format.Duration(m.Virtual), format.Duration(wall), app.SpeedUp(m.Virtual, wall))},
@@ -203,7 +204,7 @@ func faultSummary(m *run.Traced) [][2]string {
 	if point := measuredPoint(m.Result); point != nil {
 		rows = append(measurementSummary(bench.StatsOf(m.Stats).Measurement, point), waitSummary(m)...)
 	}
-	rows = append(rows, [2]string{"plan", steps}, [2]string{"faults", app.Wrap(injected)})
+	rows = append(rows, [2]string{"plan", steps}, [2]string{"faults", format.WrapList(injected)})
 	return append(rows, crashSummary(m)...)
 }
 
@@ -214,7 +215,7 @@ func stepWarnings(m *run.Traced) (lines []string) {
 	}
 	for _, i := range m.Unfired {
 		if step := m.Plan.Steps[i]; step.Action != (faults.Quiet{}) { // a run that ends before that step has missed nothing
-			lines = append(lines, fmt.Sprintf("step %d never triggered: %s", i+1, stepLine(step)))
+			lines = append(lines, fmt.Sprintf("step %d never triggered: %s", i+1, inspect.StepLine(step)))
 		}
 	}
 

@@ -6,16 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/engine/page"
-	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/replay/inspect"
 	"tornpage/experiments/replay/moment"
 	"tornpage/internal/program"
 	"tornpage/sim"
@@ -52,23 +49,13 @@ func (u *untilFlags) check() error {
 	return nil
 }
 
-// view is a run that somebody looks into.
-type view struct {
-	a  *app.App
-	g  *given
-	sc experiments.Scenario
-	*moment.Replay
-
-	hasCondition bool // the file's failure is that of a Go test's own condition
-}
-
 // until runs up to an event and shows how things stand there.
 func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 	sc, err := g.scenario()
 	if err != nil {
 		return err
 	}
-	replay, err := moment.Record(context.Background(), sc, g.plan)
+	replay, err := moment.Record(context.Background(), sc.Harness(), g.plan)
 	if err != nil {
 		return app.Usage(err, "try: tornpage list "+g.plan.Scenario)
 	}
@@ -80,23 +67,35 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 		return err
 	}
 
-	expected, _, _ := run.ExpectedOf(g.plan) // a plan written by hand may have any comment
-	v := &view{a, g, sc, replay, expected.NeedsGoTest()}
-	if err := v.show(v.At(u.event), q); err != nil {
-		return err
-	} else if u.shell {
-		return v.shell(c.Context(), c.InOrStdin(), u.event)
+	v := &inspect.View{Replay: replay, Out: a.Out, Err: a.Err, Paint: a.Paint}
+	if a.JSON {
+		v.PrintState = func(j *inspect.MomentJSON) error { return a.PrintJSON(j) }
 	}
-	v.hintDebugger(u.event)
-	a.Next("%s --until %d --shell", g.again(), u.event)
-	return nil
-}
+	if err := v.Show(v.At(u.event), q); err != nil {
+		return app.Unknown(err, "try: tornpage determinism "+sc.Name)
+	}
+	if !u.shell {
+		if !a.JSON {
+			fmt.Fprintln(a.Err, debuggerHint(g.file, u.event))
+		}
+		a.Next("%s --until %d --shell", g.again(), u.event)
+		return nil
+	}
 
-// hintDebugger says how to stop a debugger at an event.
-func (v *view) hintDebugger(event uint64) {
-	if !v.a.JSON {
-		fmt.Fprintln(v.a.Err, debuggerHint(v.g.file, event))
+	expected, _, _ := run.ExpectedOf(g.plan) // a plan written by hand may have any comment
+	v.PrintVerdict = func(m *run.Traced) {
+		fmt.Fprintln(a.Out, headline(a, simulation{m: m}))
+		_ = printRun(a, simulation{m: m, story: tell(c.Context(), a, sc, m, nil)}, "", &watchFlags{}) // a.Out remembers a failed write
+		if expected.NeedsGoTest() {
+			a.Warn("that verdict leaves out the Go test's own condition; to check it, run the test with -tornpage.shell")
+		}
 	}
+	err = v.Shell(c.Context(), c.InOrStdin(), u.event)
+	if v.SavedAs != "" {
+		g = &given{file: v.SavedAs}
+	}
+	a.Next("%s", g.again())
+	return err
 }
 
 func debuggerHint(file string, event uint64) string {
@@ -120,56 +119,23 @@ func ShownAt(v checkers.Verdict, h *checkers.History, end uint64) uint64 {
 	return end
 }
 
-// query is what is to be shown of a moment beside its state.
-type query struct {
-	page    *page.ID
-	records *page.LSN
-	files   bool
-}
-
-func (u *untilFlags) query() (q query, err error) {
-	q.files = u.files
+func (u *untilFlags) query() (q inspect.Query, err error) {
+	q.Files = u.files
 	if u.page != "" {
-		id, err := parsePage(u.page)
+		id, err := inspect.ParsePage(u.page)
 		if err != nil {
 			return q, app.Usage(err, "try: --page 16384/0")
 		}
-		q.page = &id
+		q.Page = &id
 	}
 	if u.records != "" {
-		lsn, err := parseLSN(u.records)
+		lsn, err := inspect.ParseLSN(u.records)
 		if err != nil {
 			return q, app.Usage(err, "--until N alone prints the current WAL positions")
 		}
-		q.records = &lsn
+		q.Records = &lsn
 	}
 	return q, nil
-}
-
-// parsePage reads REL/BLOCK; RELvm is a relation's visibility map.
-func parsePage(text string) (id page.ID, err error) {
-	rel, block, ok := strings.Cut(text, "/")
-	rel, vm := strings.CutSuffix(rel, "vm")
-	r, err1 := strconv.ParseUint(rel, 10, 31)
-	b, err2 := strconv.ParseUint(block, 10, 32)
-	if !ok || err1 != nil || err2 != nil {
-		return id, fmt.Errorf("page %q: expected REL/BLOCK, or RELvm/BLOCK", text)
-	}
-	id = page.ID{Rel: page.Rel(r), Block: uint32(b)}
-	if vm {
-		id.Rel = id.Rel.VM()
-	}
-	return id, nil
-}
-
-func parseLSN(text string) (page.LSN, error) {
-	high, low, ok := strings.Cut(text, "/")
-	h, err1 := strconv.ParseUint(high, 16, 32)
-	l, err2 := strconv.ParseUint(low, 16, 32)
-	if !ok || err1 != nil || err2 != nil {
-		return 0, fmt.Errorf("LSN %q: expected a form like 0/1FD8", text)
-	}
-	return page.LSN(h<<32 | l), nil
 }
 
 // breakAt runs the plan and stops a debugger in the code that makes an event.

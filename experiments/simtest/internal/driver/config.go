@@ -22,17 +22,14 @@ type Config struct {
 	ApplicationAdvice string
 	// Deterministic says that other tests show that a seed always gives the same run, so none is repeated.
 	Deterministic bool
-	// Program is the command that can replay the scenario's plans in its shell; "": there is none.
-	Program string
+	// Shell opens the shell on a plan, for -tornpage.shell. It is nil in packages that must not link the database.
+	Shell func(run.Scenario, faults.Plan) error
 
 	Choices
 	Planning
 	Observers
 	Diagnosis
 }
-
-// OwnProgram stands for a user's build of the command, which knows the user's design.
-const OwnProgram = "YOUR-TORNPAGE-PROGRAM"
 
 // Planning adjusts which plans run.
 type Planning struct {

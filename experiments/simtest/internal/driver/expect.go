@@ -77,6 +77,7 @@ func (d *Driver) logExpected(e expectedRun) {
 		lines = append(lines, "  report: "+report)
 	}
 	d.t.Logf("failed as expected at seed %d (%s):\n%s", e.Seed, e.Strategy, strings.Join(lines, "\n"))
+	d.openShell(e.traced.Plan)
 }
 
 // checkSeeds is how many seeds expectChecks tries without a flag.

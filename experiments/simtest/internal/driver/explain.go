@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path/filepath"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,8 +50,8 @@ func (d *Driver) explain(f failedRun) {
 		lines = append(lines, d.shrinkAdvice(f.more)...)
 		lines = append(lines, "  replay: "+f.more.Replay)
 	}
-	if f.file != "" && told != nil && d.cfg.Program != "" {
-		lines = append(lines, "  shell:  "+d.shellLine(f.file, told))
+	if f.file != "" && told != nil && d.cfg.Shell != nil {
+		lines = append(lines, "  shell:  "+d.shellLine(f.file))
 	}
 	lines = append(lines, fmt.Sprintf("  plan:   %s (%s), hash %016x", cmp.Or(f.file, "not saved"), format.Plural(len(f.Plan.Steps), "step"), f.Hash))
 
@@ -66,6 +66,7 @@ func (d *Driver) explain(f failedRun) {
 	if f.file != "" {
 		d.t.Attr("tornpage.plan", f.file)
 	}
+	d.openShell(f.Plan)
 }
 
 // narrate returns the story of a failed run and its text. If reruns do not
@@ -126,12 +127,26 @@ func (d *Driver) replayLine(file string) string {
 	return d.testCommand() + " -tornpage.plan=" + shell.QuoteFile(file)
 }
 
-// shellLine is the command that opens a failure in the shell. Its path is absolute, because go test may run in another folder.
-func (d *Driver) shellLine(file string, told *story.Story) string {
-	if absolute, err := filepath.Abs(file); err == nil {
-		file = absolute
+// packageDir is where go test has started this program.
+var packageDir, _ = os.Getwd()
+
+// shellLine is the command that opens a failure in the shell. It enters the package's folder,
+// because go test holds back the output of a package that it is given by name.
+func (d *Driver) shellLine(file string) string {
+	command := strings.Replace(d.replayLine(file), "go test", "go test -C "+shell.QuoteFile(packageDir), 1)
+	return command + " -tornpage.shell -timeout=0"
+}
+
+// openShell opens the shell on a plan, if the flag asks for that.
+func (d *Driver) openShell(p faults.Plan) {
+	d.t.Helper()
+	if *shellFlag && d.cfg.Shell == nil {
+		Notify(d.t, "warning: -tornpage.shell works only with simtest.Builtin and simtest.RunScenario")
+	} else if *shellFlag {
+		if err := d.cfg.Shell(d.sc, p); err != nil {
+			d.t.Errorf("simtest: -tornpage.shell: %v", err)
+		}
 	}
-	return fmt.Sprintf("%s replay %s --until %d --shell", d.cfg.Program, shell.QuoteFile(file), told.DecisiveEvent())
 }
 
 // testCommand is the command that runs only this test.

@@ -26,6 +26,7 @@ var (
 	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
 	nearbyFlag   = define("nearby", "run so `many` schedules near a saved plan; 0: none; default: enough to find its bug again")
 	reportFlag   = define("report", "write an HTML report to this `folder`: of a failure, with its bundle, or else of the first seed")
+	shellFlag    = flag.Bool("tornpage.shell", os.Getenv("TORNPAGE_SHELL") == "1", "open the shell on a failure, or else on the first seed; also TORNPAGE_SHELL=1")
 )
 
 func define(name, usage string) *string {

@@ -14,7 +14,7 @@ import (
 // showFirstSeed shows the first seed of a test that passed, as an example. All seeds would flood the log.
 func (d *Driver) showFirstSeed(strategy search.Strategy) {
 	d.t.Helper()
-	if !testing.Verbose() && d.opt.report == "" {
+	if !testing.Verbose() && d.opt.report == "" && !*shellFlag {
 		return
 	}
 
@@ -46,6 +46,7 @@ func (d *Driver) seedLine(strategy search.Strategy, seed uint64) string {
 func (d *Driver) showPass(m *run.Traced, replay string) {
 	d.t.Helper()
 	d.logStatements(m)
+	d.openShell(m.Plan)
 	if d.opt.report == "" {
 		return
 	}

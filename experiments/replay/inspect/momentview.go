@@ -1,18 +1,42 @@
-package runs
+// Package inspect prints the state of a run at an event, and is the shell of the command and of Go tests.
+//
+// This package is not supported API and may change in any release.
+package inspect
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
 	"tornpage/internal/format"
 )
+
+// View is a run that somebody looks into, with Show or Shell.
+type View struct {
+	*moment.Replay
+	Out, Err     io.Writer
+	Paint        func(colour, text string) string // takes an SGR code
+	PrintVerdict func(*run.Traced)                // of a plan that the shell has changed
+	PrintState   func(*MomentJSON) error          // optional: replaces the text of Show
+	SavedAs      string                           // the file that the shell has last saved
+}
+
+const red, yellow, plain = "31", "33", "39"
+
+// Query is what is to be shown of a moment beside its state.
+type Query struct {
+	Page    *page.ID
+	Records *page.LSN
+	Files   bool
+}
 
 type MomentJSON struct {
 	Event     uint64              `json:"event"`
@@ -49,14 +73,14 @@ type pageJSON struct {
 const recordsShown = 8
 
 // look gathers what is to be shown of a moment.
-func (v *view) look(now *moment.Moment, q query) (*MomentJSON, error) {
+func (v *View) look(now *moment.Moment, q Query) (*MomentJSON, error) {
 	j := &MomentJSON{
 		Event: now.Event.N, Through: now.Through, Events: v.Run.Events, AtNS: int64(now.Event.At), Text: now.Event.Text, Servers: map[string][]string{},
 		Processes: now.Processes(), Faults: v.Run.Record().FaultsAt(now.Through), Log: now.Positions(), Torn: now.TornPages(),
 	}
 	for _, p := range j.Processes {
 		positions := now.ServerPositions(p.Name)
-		for _, name := range sortedKeys(positions) {
+		for _, name := range slices.Sorted(maps.Keys(positions)) {
 			j.Servers[p.Name] = append(j.Servers[p.Name], name+" "+positions[name].String())
 		}
 	}
@@ -70,28 +94,25 @@ func (v *view) look(now *moment.Moment, q query) (*MomentJSON, error) {
 
 	under, ended := now.Operations(3)
 	j.UnderWay, j.Ended = opLines(under), opLines(ended)
-	if q == (query{}) {
+	if q == (Query{}) {
 		return j, nil
 	}
 
 	err := now.Disks(func(disks moment.Disks) {
-		if q.page != nil {
-			j.Page = pageOf(now, disks, *q.page)
+		if q.Page != nil {
+			j.Page = pageOf(now, disks, *q.Page)
 		}
-		if q.records != nil {
-			j.Records = now.Records(*q.records, recordsShown)
+		if q.Records != nil {
+			j.Records = now.Records(*q.Records, recordsShown)
 			if found, end := disks.Log(); end != "" {
 				j.LogEnd = fmt.Sprintf("%s since the redo point; %s", format.Plural(len(found), "record"), end)
 			}
 		}
-		if q.files {
+		if q.Files {
 			j.Files = disks.Files()
 		}
 	})
-	if err != nil {
-		return nil, app.Unknown(err, "try: tornpage determinism "+v.sc.Name)
-	}
-	return j, nil
+	return j, err
 }
 
 // opLines are operations as the history of a bundle has them.
@@ -122,30 +143,31 @@ func pageOf(now *moment.Moment, disks moment.Disks, id page.ID) *pageJSON {
 	return j
 }
 
-// show prints a moment.
-func (v *view) show(now *moment.Moment, q query) error {
+// Show prints a moment.
+func (v *View) Show(now *moment.Moment, q Query) error {
 	j, err := v.look(now, q)
 	if err != nil {
 		return err
-	} else if v.a.JSON {
-		return v.a.PrintJSON(j)
+	} else if v.PrintState != nil {
+		return v.PrintState(j)
 	}
-	out := v.a.Out
+	out := v.Out
 	fmt.Fprintf(out, "after event %s of %s, at %v\n  %s\n", format.Count(j.Event), format.Count(j.Events), time.Duration(j.AtNS), j.Text)
 	if j.Through > j.Event {
 		fmt.Fprintf(out, "  the state includes the faults up to event %s, which happen at the same instant\n", format.Count(j.Through))
 	}
 
-	table := app.NewTable()
+	table := v.newTable()
 	for _, p := range j.Processes {
 		state := p.State
 		if !p.Up {
-			state = v.a.Paint(app.Red, state)
+			state = v.Paint(red, state)
 		}
-		table.AppendRow([]any{"  " + p.Name, "boot " + fmt.Sprint(p.Boots), "on " + p.Machine, state, strings.Join(j.Servers[p.Name], ", ")})
+		state = strings.TrimSpace(state + "  " + strings.Join(j.Servers[p.Name], ", "))
+		fmt.Fprintf(table, "  %s\tboot %d\ton %s\t%s\n", p.Name, p.Boots, p.Machine, state)
 	}
-	v.a.Print(table)
-	fmt.Fprintf(out, "active faults: %s\n", app.Indent(app.Wrap(j.Faults), 2))
+	_ = table.Flush()
+	fmt.Fprintf(out, "active faults: %s\n", strings.ReplaceAll(format.WrapList(j.Faults), "\n", "\n  "))
 	label := "WAL positions"
 	var places []string
 	for _, p := range j.Log {
@@ -157,7 +179,7 @@ func (v *view) show(now *moment.Moment, q query) error {
 		}
 		places = append(places, fmt.Sprintf("%s %s", p.Name, value))
 	}
-	fmt.Fprintf(out, "%s:\n  %s\n", label, app.Indent(app.Wrap(places), 2))
+	fmt.Fprintf(out, "%s:\n  %s\n", label, strings.ReplaceAll(format.WrapList(places), "\n", "\n  "))
 	for _, o := range j.Ended {
 		fmt.Fprintf(out, "  finished  %s\n", o)
 	}
@@ -177,17 +199,17 @@ func (v *view) show(now *moment.Moment, q query) error {
 }
 
 // showAnswer prints the parts of a moment that a query has asked for.
-func (v *view) showAnswer(now *moment.Moment, q query, j *MomentJSON) {
+func (v *View) showAnswer(now *moment.Moment, q Query, j *MomentJSON) {
 	v.showPage(j.Page)
-	if q.records != nil {
+	if q.Records != nil {
 		v.showRecords(now, j)
 	}
-	if q.files {
+	if q.Files {
 		v.showFiles(j.Files)
 	}
 }
 
-func (v *view) showPage(j *pageJSON) {
+func (v *View) showPage(j *pageJSON) {
 	if j == nil {
 		return
 	}
@@ -195,44 +217,48 @@ func (v *view) showPage(j *pageJSON) {
 		if lines == nil {
 			lines = []string{none}
 		}
-		fmt.Fprintf(v.a.Out, "%s, %s\n  %s\n", j.Page, where, strings.Join(lines, "\n  "))
+		fmt.Fprintf(v.Out, "%s, %s\n  %s\n", j.Page, where, strings.Join(lines, "\n  "))
 	}
 	one(fmt.Sprintf("as it was in memory after its last WAL-logged change (event %d)", j.ChangedAt), j.Memory, "not modified since the writer started")
 	one("on disk", j.Disk, "not in any file")
 	if j.Sectors != "" {
-		fmt.Fprintf(v.a.Out, "512-byte sectors (x: memory and disk differ, ignoring hint bits): %s\n", j.Sectors)
+		fmt.Fprintf(v.Out, "512-byte sectors (x: memory and disk differ, ignoring hint bits): %s\n", j.Sectors)
 	}
 	for _, file := range slices.Sorted(maps.Keys(j.SectorsByFile)) {
 		if file != j.Place {
-			fmt.Fprintf(v.a.Out, "sectors of the copy in %s: %s\n", file, j.SectorsByFile[file])
+			fmt.Fprintf(v.Out, "sectors of the copy in %s: %s\n", file, j.SectorsByFile[file])
 		}
 	}
 }
 
 // showRecords shows the log around a position, and its end on disk.
-func (v *view) showRecords(now *moment.Moment, j *MomentJSON) {
-	table := app.NewTable("end LSN", "event", "state", "record")
+func (v *View) showRecords(now *moment.Moment, j *MomentJSON) {
+	table := v.newTable() // it counts colour codes as text, so every state needs one
+	fmt.Fprintf(table, "end LSN\tevent\t%s\trecord\n", v.Paint(plain, "state"))
 	for _, r := range j.Records {
-		state := v.a.Paint(app.Yellow, "not durable")
+		state := v.Paint(yellow, "not durable")
 		switch {
 		case r.Lost > 0:
-			state = v.a.Paint(app.Red, fmt.Sprintf("lost, detected at event %d", r.Lost))
+			state = v.Paint(red, fmt.Sprintf("lost, detected at event %d", r.Lost))
 		case now.Durable(r):
-			state = "durable"
+			state = v.Paint(plain, "durable")
 		}
-		table.AppendRow([]any{r.End, r.Event, state, r.Text})
+		fmt.Fprintf(table, "%v\t%d\t%s\t%s\n", r.End, r.Event, state, r.Text)
 	}
-	v.a.Print(table)
+	_ = table.Flush()
 	if j.LogEnd != "" {
-		fmt.Fprintf(v.a.Out, "WAL on disk: %s\n", j.LogEnd)
+		fmt.Fprintf(v.Out, "WAL on disk: %s\n", j.LogEnd)
 	}
 }
 
-func (v *view) showFiles(files []moment.File) {
-	table := app.NewTable("file", "bytes", "unsynced sectors", "sectors lost by fsync")
-	table.SetColumnConfigs(app.AlignRight(2, 3, 4))
+func (v *View) showFiles(files []moment.File) {
+	table := v.newTable()
+	fmt.Fprintln(table, "file\tbytes\tunsynced sectors\tsectors lost by fsync")
 	for _, f := range files {
-		table.AppendRow([]any{f.Name, format.Count(uint64(f.Size)), f.Dirty, f.Lost})
+		fmt.Fprintf(table, "%s\t%s\t%d\t%d\n", f.Name, format.Count(uint64(f.Size)), f.Dirty, f.Lost)
 	}
-	v.a.Print(table)
+	_ = table.Flush()
 }
+
+// newTable aligns cells that end in tabs. The command's tables would add several modules to every user's go.mod.
+func (v *View) newTable() *tabwriter.Writer { return tabwriter.NewWriter(v.Out, 0, 0, 2, ' ', 0) }

@@ -1,4 +1,4 @@
-package main
+package inspect_test
 
 import (
 	"testing"
@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/engine/page"
+	"tornpage/experiments/replay/inspect"
 	"tornpage/experiments/replay/moment"
 )
 
@@ -30,7 +30,7 @@ func TestDamagedPagesAreShown(t *testing.T) {
 		return p
 	}
 	sound := heap()
-	lines := runs.PageLines(page.ID{Rel: 16384, Block: 3}, &sound, false)
+	lines := inspect.PageLines(page.ID{Rel: 16384, Block: 3}, &sound, false)
 	require.Len(t, lines, 6)
 	require.Contains(t, lines[1], "xmin 3, xmax 0, ctid (3,1)")
 	require.Equal(t, "================", moment.Sectors(page.ID{Rel: 16384}, &sound, &sound))
@@ -41,7 +41,7 @@ func TestDamagedPagesAreShown(t *testing.T) {
 			p[at] ^= rapid.ByteMin(1).Draw(t, "bits")
 		}
 		id := page.ID{Rel: rapid.SampledFrom([]page.Rel{page.StatusRel, 16384, page.Rel(16384).VM()}).Draw(t, "rel")}
-		require.NotEmpty(t, runs.PageLines(id, &p, false))
+		require.NotEmpty(t, inspect.PageLines(id, &p, false))
 		require.Len(t, moment.Sectors(id, &sound, &p), page.Size/512)
 	})
 }

@@ -1,11 +1,11 @@
-package runs
+package inspect
 
 import (
 	"fmt"
 	"strings"
 
-	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
+	"tornpage/internal/format"
 )
 
 // PageLines decode a page: its header, then each item.
@@ -83,7 +83,7 @@ func parts(id page.ID, p *page.Page) []string {
 			words = append(words, fmt.Sprintf("xid %d %v", xid, page.Status(p, xid)))
 		}
 	}
-	return strings.Split(app.Wrap(words), "\n")
+	return strings.Split(format.WrapList(words), "\n")
 }
 
 // readable reports whether the items of a page can be read.

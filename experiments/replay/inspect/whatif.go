@@ -1,4 +1,4 @@
-package runs
+package inspect
 
 import (
 	"context"
@@ -8,16 +8,16 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/replay/moment"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
+	"tornpage/internal/shell"
 )
 
 // inject adds a step to the plan. Unless the step has a trigger of its own, it acts just after the present instant.
-func (v *view) inject(ctx context.Context, here uint64, step string) (uint64, error) {
+func (v *View) inject(ctx context.Context, here uint64, step string) (uint64, error) {
 	if step == "" {
 		return here, errors.New("inject: expected a step, such as: inject for 50ms power-off db-m")
 	}
@@ -45,13 +45,13 @@ func (v *view) inject(ctx context.Context, here uint64, step string) (uint64, er
 }
 
 // drop removes the step with a number, or the only one that contains a text.
-func (v *view) drop(ctx context.Context, here uint64, which string) (uint64, error) {
+func (v *View) drop(ctx context.Context, here uint64, which string) (uint64, error) {
 	_, err := strconv.Atoi(which)
 	isNumber := err == nil
 
 	var matches []int
 	for i, step := range v.Run.Plan.Steps {
-		if strconv.Itoa(i+1) == which || !isNumber && which != "" && strings.Contains(stepLine(step), which) {
+		if strconv.Itoa(i+1) == which || !isNumber && which != "" && strings.Contains(StepLine(step), which) {
 			matches = append(matches, i+1)
 		}
 	}
@@ -63,7 +63,7 @@ func (v *view) drop(ctx context.Context, here uint64, which string) (uint64, err
 
 // rerun replaces the run with that of the changed plan which keeps most of the past, and prints its verdict.
 // It returns the event to go on from, which is an earlier one if the change has affected the past.
-func (v *view) rerun(ctx context.Context, here uint64, plans ...faults.Plan) (uint64, error) {
+func (v *View) rerun(ctx context.Context, here uint64, plans ...faults.Plan) (uint64, error) {
 	var changed *moment.Replay
 	shared := uint64(0)
 	for _, p := range plans {
@@ -80,35 +80,29 @@ func (v *view) rerun(ctx context.Context, here uint64, plans ...faults.Plan) (ui
 	}
 
 	v.Replay = changed
-	fmt.Fprintln(v.a.Out, headline(v.a, simulation{m: v.Run}))
-	if err := printRun(v.a, simulation{m: v.Run, story: tell(ctx, v.a, v.sc, v.Run, nil)}, "", &watchFlags{}); err != nil {
-		return here, err
-	}
+	v.PrintVerdict(v.Run)
 
-	if v.hasCondition {
-		v.a.Warn("that verdict leaves out the Go test's own condition; to check it, save the plan and give it to the test with -tornpage.plan")
-	}
 	if shared < here {
-		v.a.Warn("the changed plan's run differs from event %d on, so the shell goes back there", shared+1)
+		fmt.Fprintf(v.Err, "%s the changed plan's run differs from event %d on, so the shell goes back there\n", v.Paint(yellow, "warning:"), shared+1)
 	}
 	return max(shared, 1), nil
 }
 
 // record runs a changed plan.
-func (v *view) record(ctx context.Context, p faults.Plan) (*moment.Replay, error) {
-	if err := v.sc.CheckPlan(p); err != nil {
+func (v *View) record(ctx context.Context, p faults.Plan) (*moment.Replay, error) {
+	if err := v.Scenario.CheckPlan(p); err != nil {
 		return nil, err
 	}
-	changed, err := moment.Record(ctx, v.sc, p)
+	changed, err := moment.Record(ctx, v.Scenario, p)
 	if err == nil && isRelaxed(changed.Run) && !isRelaxed(v.Run) { // a longer plan must keep its servers
 		p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.StressKey, Value: "on"})
-		return moment.Record(ctx, v.sc, p)
+		return moment.Record(ctx, v.Scenario, p)
 	}
 	return changed, err
 }
 
 // sharedEvents counts the events up to here that another run has too.
-func (v *view) sharedEvents(other *moment.Replay, here uint64) (shared uint64) {
+func (v *View) sharedEvents(other *moment.Replay, here uint64) (shared uint64) {
 	// Sentences may differ where events do not: they have the numbers of steps, and say which messages never arrive.
 	for _, e := range other.Events[:min(here, other.Run.Events)] {
 		if old := v.Events[shared]; e.At != old.At || e.Kind != old.Kind || e.Process != old.Process || e.Peer != old.Peer {
@@ -125,14 +119,20 @@ func isRelaxed(m *run.Traced) bool {
 }
 
 // save writes the plan, with the result that replay then expects.
-func (v *view) save(file string) error {
+func (v *View) save(file string) error {
 	if file == "" {
 		return errors.New("save: expected the name of a file")
 	}
 	if err := outfile.WriteBytes(file, []byte(faults.Print(v.Run.Expecting()))); err != nil {
 		return err
 	}
-	v.g = &given{file: file}
-	fmt.Fprintln(v.a.Out, "saved", app.QuoteFile(file))
+	v.SavedAs = file
+	fmt.Fprintln(v.Out, "saved", shell.QuoteFile(file))
 	return nil
+}
+
+// StepLine returns a step without its comment.
+func StepLine(s faults.Step) string {
+	s.Comment = nil
+	return strings.Join(strings.Fields(s.String()), " ")
 }

@@ -1,4 +1,4 @@
-package runs
+package inspect
 
 import (
 	"bufio"
@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/engine/page"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/replay/moment"
 	"tornpage/internal/format"
@@ -40,14 +40,14 @@ A word is a process, "fault", "mark", or any part of an event's text.
 Only the word "all" includes the scheduler's events.
 Examples: n fault, p mark db, n lost, list s6 receives`
 
-// shell reads commands, one on each line, starting at an event.
-func (v *view) shell(ctx context.Context, in io.Reader, here uint64) error {
-	fmt.Fprintln(v.a.Err, "type help for a list of commands")
+// Shell reads commands, one on each line, starting at an event.
+func (v *View) Shell(ctx context.Context, in io.Reader, here uint64) error {
+	fmt.Fprintln(v.Err, "type help for a list of commands")
 	lines := bufio.NewScanner(in)
 	for {
-		fmt.Fprintf(v.a.Err, "event %d> ", here)
+		fmt.Fprintf(v.Err, "event %d> ", here)
 		if !lines.Scan() {
-			fmt.Fprintln(v.a.Err)
+			fmt.Fprintln(v.Err)
 			break
 		}
 		word, rest, _ := strings.Cut(strings.Join(strings.Fields(lines.Text()), " "), " ")
@@ -57,26 +57,25 @@ func (v *view) shell(ctx context.Context, in io.Reader, here uint64) error {
 
 		switch next, err := v.command(ctx, v.At(here), word, rest); {
 		case err != nil:
-			fmt.Fprintf(v.a.Err, "%v; type help for a list of commands\n", err)
+			fmt.Fprintf(v.Err, "%v; type help for a list of commands\n", err)
 		case next < 1 || next > v.Run.Events:
-			fmt.Fprintf(v.a.Err, "the run has events 1 to %d\n", v.Run.Events)
+			fmt.Fprintf(v.Err, "the run has events 1 to %d\n", v.Run.Events)
 		case next != here:
 			here = next
-			fmt.Fprintln(v.a.Out, v.Events[here-1])
+			fmt.Fprintln(v.Out, v.Events[here-1])
 		}
 	}
 
 	if err := lines.Err(); err != nil {
 		return fmt.Errorf("cannot read a command: %w", err)
 	}
-	v.a.Next("%s", v.g.again())
 	return nil
 }
 
 // command carries out one command and returns the event to go to, which is the present one to stay.
-func (v *view) command(ctx context.Context, now *moment.Moment, word, rest string) (next uint64, err error) {
+func (v *View) command(ctx context.Context, now *moment.Moment, word, rest string) (next uint64, err error) {
 	here := now.Event.N
-	if _, err := strconv.ParseUint(app.Ungrouped(word), 10, 64); err == nil && rest == "" {
+	if _, err := strconv.ParseUint(format.Ungrouped(word), 10, 64); err == nil && rest == "" {
 		word, rest = "goto", word
 	}
 	switch word {
@@ -85,35 +84,35 @@ func (v *view) command(ctx context.Context, now *moment.Moment, word, rest strin
 	case "goto":
 		return v.findEvent(rest)
 	case "messages":
-		j, _ := v.look(now, query{}) // an empty query takes no run
+		j, _ := v.look(now, Query{}) // an empty query takes no run
 		for _, text := range j.InFlight {
-			fmt.Fprintln(v.a.Out, text)
+			fmt.Fprintln(v.Out, text)
 		}
-		fmt.Fprintln(v.a.Out, format.Plural(len(j.InFlight), "message"), "in flight")
+		fmt.Fprintln(v.Out, format.Plural(len(j.InFlight), "message"), "in flight")
 	case "state":
-		return here, v.show(now, query{})
+		return here, v.Show(now, Query{})
 	case "page":
-		id, err := parsePage(rest)
+		id, err := ParsePage(rest)
 		if err != nil {
 			return here, err
 		}
-		return here, v.answer(now, query{page: &id})
+		return here, v.answer(now, Query{Page: &id})
 	case "wal":
-		lsn, err := parseLSN(cmp.Or(rest, now.PositionOf("append").String()))
+		lsn, err := ParseLSN(cmp.Or(rest, now.PositionOf("append").String()))
 		if err != nil {
 			return here, err
 		}
-		return here, v.answer(now, query{records: &lsn})
+		return here, v.answer(now, Query{Records: &lsn})
 	case "ops":
 		under, ended := now.Operations(10)
-		fmt.Fprintf(v.a.Out, "recently finished\n  %s\nrunning\n  %s\n", strings.Join(opLines(ended), "\n  "), strings.Join(opLines(under), "\n  "))
+		fmt.Fprintf(v.Out, "recently finished\n  %s\nrunning\n  %s\n", strings.Join(opLines(ended), "\n  "), strings.Join(opLines(under), "\n  "))
 	case "files":
-		return here, v.answer(now, query{files: true})
+		return here, v.answer(now, Query{Files: true})
 	case "plan":
 		for i, step := range v.Run.Plan.Steps {
-			fmt.Fprintf(v.a.Out, "%d  %s\n", i+1, stepLine(step))
+			fmt.Fprintf(v.Out, "%d  %s\n", i+1, StepLine(step))
 		}
-		fmt.Fprintln(v.a.Out, format.Plural(len(v.Run.Plan.Steps), "step"))
+		fmt.Fprintln(v.Out, format.Plural(len(v.Run.Plan.Steps), "step"))
 	case "inject":
 		return v.inject(ctx, here, rest)
 	case "drop":
@@ -121,7 +120,7 @@ func (v *view) command(ctx context.Context, now *moment.Moment, word, rest strin
 	case "save":
 		return here, v.save(rest)
 	case "help", "?":
-		fmt.Fprintln(v.a.Err, shellHelp)
+		fmt.Fprintln(v.Err, shellHelp)
 	default:
 		return here, fmt.Errorf("unknown command %q", word)
 	}
@@ -129,8 +128,8 @@ func (v *view) command(ctx context.Context, now *moment.Moment, word, rest strin
 }
 
 // findEvent reads the number of an event, or a time. It returns the last event up to that time.
-func (v *view) findEvent(text string) (uint64, error) {
-	if n, err := strconv.ParseUint(app.Ungrouped(text), 10, 63); err == nil {
+func (v *View) findEvent(text string) (uint64, error) {
+	if n, err := strconv.ParseUint(format.Ungrouped(text), 10, 63); err == nil {
 		return n, nil
 	}
 	at, err := time.ParseDuration(text)
@@ -140,7 +139,7 @@ func (v *view) findEvent(text string) (uint64, error) {
 	return uint64(sort.Search(len(v.Events), func(i int) bool { return v.Events[i].At > at })), nil
 }
 
-func (v *view) answer(now *moment.Moment, q query) error {
+func (v *View) answer(now *moment.Moment, q Query) error {
 	j, err := v.look(now, q)
 	if err == nil {
 		v.showAnswer(now, q, j)
@@ -149,13 +148,13 @@ func (v *view) answer(now *moment.Moment, q query) error {
 }
 
 // step returns where n and p lead, or prints the events of list.
-func (v *view) step(here uint64, command string, words []string) (uint64, error) {
+func (v *View) step(here uint64, command string, words []string) (uint64, error) {
 	count, direction := map[bool]uint64{false: 1, true: 20}[command == "list"], 1
 	if command[0] == 'p' || command == "back" {
 		direction = -1
 	}
 	if len(words) > 0 {
-		if n, err := strconv.ParseUint(app.Ungrouped(words[0]), 10, 63); err == nil {
+		if n, err := strconv.ParseUint(format.Ungrouped(words[0]), 10, 63); err == nil {
 			count, words = n, words[1:]
 		}
 	}
@@ -164,14 +163,14 @@ func (v *view) step(here uint64, command string, words []string) (uint64, error)
 	for i := int(here) - 1 + direction; count > 0 && 0 <= i && i < len(v.Events); i += direction {
 		if e := v.Events[i]; v.matches(e, words) {
 			if found, count = e.N, count-1; command == "list" {
-				fmt.Fprintln(v.a.Out, e)
+				fmt.Fprintln(v.Out, e)
 			}
 		}
 	}
 
 	switch {
 	case count > 0 && found == here:
-		fmt.Fprintf(v.a.Err, "no such event in that direction; the run has events 1 to %d\n", v.Run.Events)
+		fmt.Fprintf(v.Err, "no such event in that direction; the run has events 1 to %d\n", v.Run.Events)
 	case command != "list":
 		return found, nil
 	}
@@ -179,7 +178,7 @@ func (v *view) step(here uint64, command string, words []string) (uint64, error)
 }
 
 // matches reports whether an event fits all the words of a search.
-func (v *view) matches(e narrative.Event, words []string) bool {
+func (v *View) matches(e narrative.Event, words []string) bool {
 	differs := func(word string) bool {
 		switch {
 		case word == "all":
@@ -194,4 +193,31 @@ func (v *view) matches(e narrative.Event, words []string) bool {
 		return !strings.Contains(strings.ToLower(e.Text), word)
 	}
 	return (!e.IsScheduling() || slices.Contains(words, "all")) && !slices.ContainsFunc(words, differs)
+}
+
+// ParsePage reads REL/BLOCK; RELvm is a relation's visibility map.
+func ParsePage(text string) (id page.ID, err error) {
+	rel, block, ok := strings.Cut(text, "/")
+	rel, vm := strings.CutSuffix(rel, "vm")
+	r, err1 := strconv.ParseUint(rel, 10, 31)
+	b, err2 := strconv.ParseUint(block, 10, 32)
+	if !ok || err1 != nil || err2 != nil {
+		return id, fmt.Errorf("page %q: expected REL/BLOCK, or RELvm/BLOCK", text)
+	}
+	id = page.ID{Rel: page.Rel(r), Block: uint32(b)}
+	if vm {
+		id.Rel = id.Rel.VM()
+	}
+	return id, nil
+}
+
+// ParseLSN reads a position such as 0/1FD8.
+func ParseLSN(text string) (page.LSN, error) {
+	high, low, ok := strings.Cut(text, "/")
+	h, err1 := strconv.ParseUint(high, 16, 32)
+	l, err2 := strconv.ParseUint(low, 16, 32)
+	if !ok || err1 != nil || err2 != nil {
+		return 0, fmt.Errorf("LSN %q: expected a form like 0/1FD8", text)
+	}
+	return page.LSN(h<<32 | l), nil
 }
