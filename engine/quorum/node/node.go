@@ -69,6 +69,9 @@ type later struct {
 // Run is the boot function of a storage node. It does not return.
 func Run(m host.Machine, cfg Config) {
 	cfg = cfg.WithDefaults()
+	if !slices.Contains(cfg.Nodes, m.Name()) {
+		m.Exit(fmt.Errorf("quorum: %s is booted as a storage node, but those are %v", m.Name(), cfg.Nodes))
+	}
 	if cfg.Observe != nil {
 		m = cfg.Observe(m, &cfg)
 	}
