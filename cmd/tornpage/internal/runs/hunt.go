@@ -273,9 +273,18 @@ type failure struct {
 }
 
 // explainFailures has each cause, and the first seed of the first few explained and
-// its plan saved.
+// its plan saved. Lost data comes first, because it is the harm that the other failures often lead to.
 func explainFailures(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *search.Totals) (all []failure) {
+	var losses, others []search.Group
 	for _, g := range t.Failures {
+		if check := run.LookUpCheck(g.Check); check.Class == run.Data && check.Is(run.ShowsLoss) || g.Cause == run.TornPageCause {
+			losses = append(losses, g)
+		} else {
+			others = append(others, g)
+		}
+	}
+
+	for _, g := range slices.Concat(losses, others) {
 		if i := slices.IndexFunc(all, func(x failure) bool { return x.SharesCause(g) }); i >= 0 {
 			all[i].also = append(all[i].also, g)
 			continue
