@@ -33,9 +33,10 @@ type Disk struct {
 	// NamesInCache makes the names of existing files count as unsynced until the directory is synced.
 	NamesInCache bool
 
-	files  []*File
-	clock  uint64
-	losses uint64
+	files    []*File
+	clock    uint64
+	bootedAt uint64 // on clock
+	losses   uint64
 }
 
 // File is the state of one file of a Disk.
@@ -86,6 +87,7 @@ func (d *Disk) Wrap(disk host.Disk, losses func() uint64) host.Disk {
 	for _, f := range d.files {
 		f.unsynced, f.awaitName, f.failed = nil, nil, false
 	}
+	d.bootedAt = d.clock
 	return trackedDisk{disk, d, losses}
 }
 
@@ -129,6 +131,12 @@ func (t trackedDisk) Open(name string, class host.FileClass, create bool) (host.
 func (t trackedDisk) List() ([]string, error) {
 	d := t.state
 	names, err := t.Disk.List()
+
+	// A crash can undo a name that was not synced. A later file of that name must not inherit its state.
+	d.files = slices.DeleteFunc(d.files, func(f *File) bool {
+		return err == nil && !f.NameSynced() && f.namedAt <= d.bootedAt && !slices.Contains(names, f.Name)
+	})
+
 	for _, name := range names {
 		if d.NamesInCache && d.Find(name) == nil {
 			d.files = append(d.files, &File{Name: name, namedAt: d.tick()})

@@ -18,6 +18,7 @@ type stubDisk struct {
 }
 
 func (s *stubDisk) Open(string, host.FileClass, bool) (host.File, error) { return s, nil }
+func (s *stubDisk) List() ([]string, error)                              { return nil, nil }
 func (s *stubDisk) SyncDir() error                                       { return nil }
 func (s *stubDisk) WriteAt(b []byte, _ int64) (int, error)               { return len(b), nil }
 
@@ -74,4 +75,21 @@ func TestWhenAWriteIsDurable(t *testing.T) {
 	boot()
 	require.NoError(t, disk.SyncDir())
 	require.Equal(t, "abe", durable, "a power failure may have lost the file of f")
+}
+
+func TestFileWhoseNameWasUndoneBeginsAnew(t *testing.T) {
+	var d watch.Disk
+	boot := func() host.Disk { return d.Wrap(new(stubDisk), func() uint64 { return 0 }) }
+	_, err := boot().Open("log", host.ClassWAL, true)
+	require.NoError(t, err)
+
+	// The next boot does not find the file, syncs the directory, and creates it again.
+	disk := boot()
+	_, err = disk.List()
+	require.NoError(t, err)
+	require.NoError(t, disk.SyncDir())
+	_, err = disk.Open("log", host.ClassWAL, true)
+	require.NoError(t, err)
+
+	require.False(t, d.Find("log").NameSynced())
 }
