@@ -27,7 +27,7 @@ const applicationAdvice = "An application must be sequential: its clients take t
 type Application struct {
 	Schema string // creates and fills the tables; the same in every run
 	// Operation is called repeatedly by each client. Its error only ends that operation,
-	// unless it says that the SQL is unsupported or invalid (SQLSTATE 0A000 or class 42).
+	// unless its SQL or a Scan is invalid. It must end the transactions that it begins.
 	Operation func(*Session) error
 	// Invariant, if set, is called after the final recovery, and again if a fault interrupts it. Its error breaks the check "invariant".
 	Invariant func(*sql.DB) error
@@ -40,21 +40,30 @@ type Session struct {
 
 	client *sqlscript.AppClient
 	misuse *atomic.Value // a string that ends the test, because a call came from outside the simulation
+	turn   **Session     // of the run: the session whose code is running
 }
 
 // Sleep waits in simulated time.
 func (s *Session) Sleep(d time.Duration) {
 	if s.checkGoroutine() == nil {
+		defer s.resume()
 		s.client.Sleep(d)
 	}
 }
 
+// resume notes that this client runs again, after others may have.
+func (s *Session) resume() { *s.turn = s }
+
 func (s *Session) checkGoroutine() error {
-	if driver.InsideSimulator() {
+	switch {
+	case !driver.InsideSimulator():
+		s.misuse.Store("uses its session from another goroutine, or cancels the context of an open transaction")
+	case *s.turn != s:
+		s.misuse.Store("shares a DB, statement or transaction between clients; take them from each client's own Session")
+	default:
 		return nil
 	}
-	s.misuse.Store("uses its session from another goroutine, or cancels the context of an open transaction")
-	return errors.New("simtest: called from another goroutine")
+	return errors.New("simtest: called from another goroutine or client")
 }
 
 // App runs an application in place of the script of the workload sql. newApp is called for each run, so its
@@ -73,7 +82,8 @@ func App(newApp func() Application) Option {
 		var misuse atomic.Value
 		workload := sqlscript.AppWorkload(first.Schema, func() func(*sqlscript.AppClient) {
 			app := sync.OnceValue(newApp) // many runs are only built, to read their settings
-			return func(c *sqlscript.AppClient) { app().setUp(c, &misuse) }
+			turn := new(*Session)
+			return func(c *sqlscript.AppClient) { app().setUp(&Session{client: c, misuse: &misuse, turn: turn}) }
 		})
 		sc, _ := experiments.Compose(original.Design(), workload) // it requires no more than the workload that it replaces
 		promise, _ := sc.Promise(faults.Plan{Scenario: sc.Name})  // the first run reports an error in the schema
@@ -91,17 +101,24 @@ func App(newApp func() Application) Option {
 	return func(c *driver.Choices) { c.UseApp = useApp }
 }
 
-func (app Application) setUp(c *sqlscript.AppClient, misuse *atomic.Value) {
-	s := &Session{client: c, misuse: misuse}
+func (app Application) setUp(s *Session) {
+	c := s.client
 	s.DB, s.Replica = sql.OpenDB(connector{s, false}), sql.OpenDB(connector{s, true})
 
-	c.Close = func() { _, _ = s.DB.Close(), s.Replica.Close() } // closing a connection cannot fail
+	c.Close = func() {
+		s.resume()
+		_, _ = s.DB.Close(), s.Replica.Close() // closing a connection cannot fail
+	}
 	c.Operation = func(seed uint64) error {
+		s.resume()
 		s.Rand = rand.New(rand.NewPCG(seed, 0))
 		return app.Operation(s)
 	}
 	if app.Invariant != nil {
-		c.Invariant = func() error { return app.Invariant(s.DB) }
+		c.Invariant = func() error {
+			s.resume()
+			return app.Invariant(s.DB)
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -32,6 +33,7 @@ func (c connector) Connect(context.Context) (driver.Conn, error) {
 	if err := c.session.checkGoroutine(); err != nil {
 		return nil, err
 	}
+	defer c.session.resume()
 	opened, err := c.session.client.Connect(c.toReplica)
 	return &conn{AppConn: opened, session: c.session, types: pgtype.NewMap()}, err
 }
@@ -41,7 +43,8 @@ type conn struct {
 	sqlscript.AppConn
 	session  *Session
 	types    *pgtype.Map
-	isKilled bool // the client's process has died
+	isKilled bool        // the client's process has died
+	hasRows  atomic.Bool // a result is still open; database/sql may close it from a goroutine of its own
 }
 
 // run returns driver.ErrBadConn only if it has sent nothing, because database/sql then retries.
@@ -51,9 +54,10 @@ func (c *conn) run(ctx context.Context, query string, encode func([]uint32) ([][
 	}
 	if err := c.session.checkGoroutine(); err != nil {
 		return nil, err
-	} else if !c.isOpen() {
+	} else if !c.isOpen() || c.hasRows.Load() { // pgx is still receiving those rows, and reports a busy connection so
 		return nil, driver.ErrBadConn
 	}
+	defer c.session.resume()
 
 	// The panic that ends a dead process would leave locks of database/sql held, and a deferred
 	// Rollback would wait for them. It comes again at the next Connect or Sleep, where none is held.
@@ -101,6 +105,7 @@ func (c *conn) Rollback() error {
 
 func (c *conn) Close() error {
 	if c.session.checkGoroutine() == nil && c.isOpen() {
+		defer c.session.resume()
 		c.Wire.Close()
 	}
 	return nil
@@ -132,7 +137,11 @@ func (s stmt) ExecContext(ctx context.Context, args []driver.NamedValue) (driver
 
 func (s stmt) QueryContext(ctx context.Context, args []driver.NamedValue) (driver.Rows, error) {
 	result, err := s.conn.run(ctx, s.query, s.encoder(args))
-	return rows{result, s.conn.Wire.ColumnTypes, s.conn.types}, err
+	if err != nil {
+		return nil, err
+	}
+	s.conn.hasRows.Store(true)
+	return rows{result, s.conn.Wire.ColumnTypes, s.conn}, nil
 }
 
 func (s stmt) encoder(args []driver.NamedValue) func(types []uint32) ([][]byte, error) {
@@ -152,11 +161,15 @@ func (s stmt) encoder(args []driver.NamedValue) func(types []uint32) ([][]byte, 
 type rows struct {
 	result *pgwire.Result
 	oids   []uint32
-	types  *pgtype.Map
+	conn   *conn
 }
 
 func (r rows) Columns() []string { return r.result.Columns }
-func (r rows) Close() error      { return nil }
+
+func (r rows) Close() error {
+	r.conn.hasRows.Store(false)
+	return nil
+}
 
 func (r rows) Next(values []driver.Value) (err error) {
 	if len(r.result.Rows) == 0 {
@@ -165,10 +178,10 @@ func (r rows) Next(values []driver.Value) (err error) {
 
 	for i := 0; i < len(values) && err == nil; i++ {
 		var codec pgtype.Codec = pgtype.TextCodec{}
-		if t, known := r.types.TypeForOID(r.oids[i]); known {
+		if t, known := r.conn.types.TypeForOID(r.oids[i]); known {
 			codec = t.Codec
 		}
-		values[i], err = codec.DecodeDatabaseSQLValue(r.types, r.oids[i], pgtype.TextFormatCode, r.result.Rows[0][i])
+		values[i], err = codec.DecodeDatabaseSQLValue(r.conn.types, r.oids[i], pgtype.TextFormatCode, r.result.Rows[0][i])
 	}
 	r.result.Rows = r.result.Rows[1:]
 	return err

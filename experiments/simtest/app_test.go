@@ -1,6 +1,7 @@
 package simtest_test
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -80,14 +81,17 @@ func TestAppValuesAndErrors(t *testing.T) {
 			assert.Equal(t, "23514 positive", e.SQLState()+" "+e.ConstraintName)
 		}
 
-		// The open rows and the transaction each keep a connection, and the commit closes the rows.
+		// A transaction keeps a connection of its own, and its commit closes its rows.
+		reader, err := s.DB.Begin()
+		assert.NoError(t, err)
+		_, err = reader.Query(`SELECT id FROM v`)
+		assert.NoError(t, errors.Join(err, insertInto(s.DB), reader.Commit()))
+
 		tx, err := s.DB.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true})
 		assert.NoError(t, err)
 		var level string
 		assert.NoError(t, tx.QueryRow(`SHOW transaction_isolation`).Scan(&level))
 		assert.Equal(t, "repeatable read", level)
-		_, err = tx.Query(`SELECT id FROM v`)
-		assert.NoError(t, errors.Join(err, insertInto(s.DB)))
 		assert.ErrorContains(t, insertInto(tx), "SQLSTATE 25006")
 		assert.ErrorIs(t, tx.Commit(), pgx.ErrTxCommitRollback)
 		return nil
@@ -161,6 +165,15 @@ func TestAppMistakes(t *testing.T) {
 		}
 	}
 
+	sometimes := func(mistake func(*simtest.Session) error) func(*simtest.Session) error {
+		return func(s *simtest.Session) error {
+			if s.Rand.IntN(2) == 0 {
+				return mistake(s)
+			}
+			return insert(s)
+		}
+	}
+
 	for _, c := range []struct {
 		want, schema string
 		operation    func(*simtest.Session) error
@@ -184,6 +197,24 @@ func TestAppMistakes(t *testing.T) {
 			running.Wait()
 			return err
 		}},
+		{"cannot run: no such", oneTable, sometimes(func(s *simtest.Session) error { return fmt.Errorf("no such: %v", exec("SELECT m FROM t")(s)) })},
+		{"08P01", oneTable, sometimes(func(s *simtest.Session) error { return s.DB.QueryRow(`SELECT $1::int, $2::int`, 1).Err() })},
+		{"destination arguments", oneTable, sometimes(func(s *simtest.Session) error { return s.DB.QueryRow(`SELECT 1, 2`).Scan(new(int)) })},
+		{"with its transaction open", oneTable, func(s *simtest.Session) error {
+			_, err := s.DB.Begin()
+			return err
+		}},
+		{"bad connection", oneTable, func(s *simtest.Session) error {
+			return inTransaction(s.DB, func(tx *sql.Tx) error {
+				rows, err := tx.Query(`SELECT 1`)
+				if err != nil {
+					return err
+				}
+				defer rows.Close()
+				_, err = tx.Exec(`INSERT INTO t VALUES (1)`)
+				return err
+			})
+		}},
 		{"a context with a deadline", oneTable, func(s *simtest.Session) error {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Hour)
 			defer cancel()
@@ -200,6 +231,16 @@ func TestAppMistakes(t *testing.T) {
 			builtin(t, "seeds=2 shrink=0", "local/sql", app(c.schema, c.operation)).requireFailure(t, c.want)
 		})
 	}
+
+	t.Chdir(t.TempDir())
+	sharesDB := simtest.App(func() simtest.Application {
+		var first *simtest.Session
+		return simtest.Application{Schema: oneTable, Operation: func(s *simtest.Session) error {
+			first = cmp.Or(first, s)
+			return insert(first)
+		}}
+	})
+	builtin(t, "seeds=2 shrink=0", "local/sql", sharesDB).requireFailure(t, "between clients")
 
 	require.Contains(t, builtin(t, "", "local/register", app(oneTable, insert)).log, "a scenario of the workload sql")
 }

@@ -135,7 +135,7 @@ func TestManual(t *testing.T) {
 	}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(page, -1)
 	for _, block := range blocks[1:] {
-		assert.Contains(t, strings.ReplaceAll(string(source), "\r", ""), block[1])
+		assert.Contains(t, strings.Join(strings.Fields(string(source)), " "), strings.Join(strings.Fields(block[1]), " "))
 	}
 
 	testtier.FullOnly(t)

@@ -42,6 +42,7 @@ type meter struct {
 	settle   settleTracker
 	lag      lagTracker
 	copies   copyTimer
+	stalls   stallTimer
 	visible  visibleImages
 	interval *hdrhistogram.Histogram // transaction latency in the current step of the series
 	sizes    map[page.Rel]uint32     // blocks per relation, during a bulk load
@@ -80,6 +81,7 @@ func Measure(x *dbrun.Run, opt Instruments) error {
 	m.visible.byPage = map[page.ID]int{}
 	m.metrics = scenario.Metrics{Counters: m.Counters, Histograms: m.Histograms, Committed: m.committed, Logged: m.logged, WALDiffers: m.walDiffers}
 	x.Env.Metrics, x.EndsByClock = &m.metrics, true
+	x.Recorder.OnBegin = m.beginTransaction
 	x.Recorder.OnEnd = func(op *checkers.Op) { m.record(op.Kind.String(), op.Outcome, op.End-op.Start) }
 
 	if err := m.build(m, m); err != nil {
@@ -135,7 +137,7 @@ func (m *meter) Report(r *run.Result, _ sim.Why) {
 // record counts a transaction that ends now.
 func (m *meter) record(kind string, outcome checkers.Outcome, latency time.Duration) {
 	m.cycles.transactions++
-	stall := m.World.Now() - max(m.cycles.completedAt, m.start)
+	m.endTransaction(outcome)
 	if outcome == checkers.Committed {
 		m.cycles.completedAt = m.World.Now()
 	}
@@ -144,7 +146,6 @@ func (m *meter) record(kind string, outcome checkers.Outcome, latency time.Durat
 	case outcome == checkers.Committed:
 		m.Commits++
 		m.ByType[kind]++
-		m.LongestStall = max(m.LongestStall, stall)
 		scenario.Record(m.TransactionLatency, int64(latency))
 		scenario.Record(m.interval, int64(latency))
 	case outcome == checkers.Aborted:
@@ -274,7 +275,7 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	if !advance() {
 		return false
 	}
-	m.LongestStall = max(m.LongestStall, m.World.Now()-max(m.cycles.completedAt, m.start))
+	m.timeStall()
 	m.metrics.Active, m.ended = false, true
 	m.countSince(before)
 	m.countStorageWAL(log)

@@ -66,6 +66,7 @@ func (d *benchmarkDriver) newSession(c *scenario.Client, worker int) func(host.M
 		return func(m host.Machine, router *scenario.Router) attempt {
 			txn := d.Session(m, router, worker)
 			return func(r, _ *host.Rand, begin time.Duration) bool {
+				d.meter.beginTransaction()
 				kind, outcome, err := txn(r)
 				d.meter.record(d.Types[kind], outcome, m.Now()-begin)
 				d.wrong = cmp.Or(d.wrong, err)
@@ -78,6 +79,7 @@ func (d *benchmarkDriver) newSession(c *scenario.Client, worker int) func(host.M
 		s := session.New(d.env, c)
 		s.Router = router
 		return func(r, pauses *host.Rand, begin time.Duration) bool {
+			d.meter.beginTransaction()
 			conn := s.Connect(m, pauses)
 			for conn == nil {
 				conn = s.Connect(m, pauses)

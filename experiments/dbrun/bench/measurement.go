@@ -23,7 +23,7 @@ type Measurement struct {
 	CommitLatency      *hdrhistogram.Histogram // at the writer, from the commit record to its acknowledgement
 	PageReadLatency    *hdrhistogram.Histogram // of the writer's buffer pool misses
 
-	LongestStall time.Duration // in which no transaction completed
+	LongestStall time.Duration // in which transactions were under way and none committed
 	// CatchUp is the longest time until every copy had a commit. It covers only the time after the last start or end
 	// of a fault. CaughtUp is false if the design has no Topology.LaggingCopy, or a copy stayed behind.
 	CatchUp  time.Duration

@@ -44,6 +44,12 @@ func targetMembers(q *quorums, f *scenario.Faults) {
 	*storage = faults.Role{WriteQuorum: q.startNodes(), CanMissWrites: !q.overlap, Marks: storage.Marks}
 	f.Zones = append(zoneNames(q.zones), "app")
 
+	if !q.survivesLostDisk() {
+		budget := *f.Budget
+		budget.Claims = slices.DeleteFunc(slices.Clone(budget.Claims), func(c faults.Claim) bool { return slices.Contains(c.Kinds, faults.KindLose) })
+		f.Budget = &budget
+	}
+
 	for i := range q.startNodes() {
 		name := nodeName(i + 1)
 		storage.Hosts = append(storage.Hosts, name)

@@ -167,7 +167,10 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
-	t.Guarantees = scenario.StandardGuarantees | scenario.DurableAfterDiskLoss
+	t.Guarantees = scenario.StandardGuarantees
+	if quorums.survivesLostDisk() {
+		t.Guarantees |= scenario.DurableAfterDiskLoss
+	}
 	t.DataCopies = scheme.Size() // spares are empty
 	if v.protocol != nil {
 		t.LaggingCopy = v.protocol.laggingMember

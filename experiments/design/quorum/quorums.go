@@ -135,6 +135,9 @@ func (q *quorums) tooFew(nodes nodeSet) string {
 	return fmt.Sprintf("%d of the %d required nodes", nodes.count(), nodes.count()+q.shortfall(q.writes, nodes))
 }
 
+// survivesLostDisk reports whether the other members are a read quorum, from which any one can be refilled.
+func (q *quorums) survivesLostDisk() bool { return q.stopsReads.smallest > 1 }
+
 // isRebuildable reports whether a storage monitor must restore the write quorum after so many members are lost.
 func (q *quorums) isRebuildable(lost int) bool {
 	// A rebuild fills at most two spares. Tails cannot fill one, and a zone-aware system needs particular ones.
@@ -163,21 +166,40 @@ func (q *quorums) slotOf(zone string, rank int) int {
 }
 
 // facts implements Design.Facts.
-func (q *quorums) facts() []scenario.Fact {
+func (s *settings) facts() []scenario.Fact {
+	q := s.quorums
 	overlap := "yes"
 	if !q.overlap {
 		overlap = "no, so a recovery can lose acknowledged commits"
 	}
 
-	repair := "none, because members cannot be replaced safely"
-	if q.scheme.Repairable() {
-		repair = q.survives(func(down member.Slots) bool { return !q.stopsWrites.has(down) || q.isRebuildable(down.Count()) })
+	var members []string
+	for _, m := range q.scheme.FirstMembers(0, len(s.quorum.Node.Nodes)-s.quorum.Spares) {
+		members = append(members, fmt.Sprintf("%s (%s)", nodeName(int(m.Node)+1), q.scheme.ZoneOf(m.Node)))
+	}
+
+	// A transaction also reads pages, which tails do not have.
+	withPages := member.Slots(1<<len(q.zones)-1) &^ q.scheme.Tails()
+	commits := func(down member.Slots) bool { return !q.stopsWrites.has(down) && withPages&^down != 0 }
+	repairs := func(down member.Slots) bool {
+		needed := down.Count() - (q.stopsWrites.smallest - 1)
+		return commits(down) || s.quorum.Rebuild > 0 && q.isRebuildable(down.Count()) && needed <= s.quorum.Spares && !q.stopsReads.has(down)
+	}
+
+	repair := q.survives(repairs)
+	switch {
+	case !q.scheme.Repairable():
+		repair = "none, because members cannot be replaced safely"
+	case s.quorum.Spares == 0:
+		repair = "none, because there are no spares"
+	case q.scheme.IsZoneAware():
+		repair = "whatever commits survive; more only with a read quorum, and spares in the right zones"
 	}
 
 	return []scenario.Fact{
-		{Name: "copies", Value: fmt.Sprintf("%d, in zones %s", len(q.zones), strings.Join(strings.Split(q.zones, ""), " "))},
+		{Name: "members of the first group", Value: strings.Join(members, ", ")},
 		{Name: "every read meets every write", Value: overlap},
-		{Name: "commits survive the loss of", Value: q.survives(func(down member.Slots) bool { return !q.stopsWrites.has(down) })},
+		{Name: "commits survive the loss of", Value: q.survives(commits)},
 		{Name: "recovery survives the loss of", Value: q.survives(func(down member.Slots) bool { return !q.stopsService.has(down) })},
 		{Name: "repair survives the loss of", Value: repair},
 	}

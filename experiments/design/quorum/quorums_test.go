@@ -1,35 +1,62 @@
 package quorum
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"tornpage/engine/quorum/member"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
 var twoZones = System{Zones: "aabbcc", Write: func(m Members) bool { return m.ZonesWith(2) >= 2 }}
 
 func TestFacts(t *testing.T) {
-	facts := func(q *quorums, err error) (values []string) {
-		require.NoError(t, err)
-		for _, f := range q.facts()[1:] {
+	facts := func(d scenario.Design, config ...string) (values []string) {
+		var plan faults.Plan
+		for _, setting := range config {
+			key, value, _ := strings.Cut(setting, "=")
+			plan.Config = append(plan.Config, faults.KV{Key: key, Value: value})
+		}
+		for _, f := range d.Facts(scenario.NewValues(plan, nil)) {
 			values = append(values, f.Value)
 		}
 		return values
 	}
-	const unrepairable = "none, because members cannot be replaced safely"
+	const members, overlap, commits, recovery, repair = 0, 1, 2, 3, 4
 
 	// Aurora's AZ+1.
-	require.Equal(t, []string{"yes", "any 2 nodes; any 1 zone", "any 2 nodes; any 1 zone", "any 3 nodes; any 1 zone and 1 more node"}, facts(parseScheme("4/6")))
-	require.Equal(t, []string{"yes", "not even one node", "not even one node", "any 2 nodes; any 1 zone and 1 more node; any 2 zones"}, facts(parseScheme("3/3")))
-	require.Equal(t, []string{"yes", "any 3 nodes; any 1 zone and 1 more node", "any 2 nodes; any 1 zone", unrepairable}, facts(parseScheme("3/6+read4")))
-	require.Equal(t, []string{"yes", "any 1 node; any 1 zone", "any 1 node; any 1 zone", "any 1 node; any 1 zone"}, facts(twoZones.enumerate("")))
-	require.Contains(t, facts(parseScheme("3/6"))[0], "no")
+	aurora := []string{"yes", "any 2 nodes; any 1 zone", "any 2 nodes; any 1 zone", "any 3 nodes; any 1 zone and 1 more node"}
+	require.Equal(t, aurora, facts(Design())[overlap:])
+	require.Equal(t, "any 2 nodes; any 1 zone", facts(Design(), "quorum.rebuild=0s")[repair])
+	require.Contains(t, facts(Design(), "quorum.spares=0")[repair], "no spares")
+
+	require.Equal(t, "not even one node", facts(Design(), "quorum.scheme=3/3")[commits])
+	require.Contains(t, facts(Design(), "quorum.scheme=3/6")[overlap], "no")
+	require.Equal(t, []string{"yes", "any 3 nodes; any 1 zone and 1 more node", "any 2 nodes; any 1 zone", "none, because members cannot be replaced safely"},
+		facts(Design(), "quorum.scheme=3/6+read4")[overlap:])
+
+	require.Equal(t, "s1 (a), s4 (a), s2 (b), s5 (b), s3 (c), s6 (c)", facts(twoZones.Design())[members])
+	require.Equal(t, "any 1 node; any 1 zone", facts(twoZones.Design())[recovery])
 
 	fiveZones := System{Zones: "aabbccddee", Write: func(m Members) bool { return m.Count() >= 6 }}
-	require.Equal(t, "any 4 nodes; any 1 zone and 2 more nodes; any 2 zones", facts(fiveZones.enumerate(""))[1])
+	require.Equal(t, "any 4 nodes; any 1 zone and 2 more nodes; any 2 zones", facts(fiveZones.Design())[commits])
+
+	pagesInOneZone := System{Zones: "aabbcc", Write: func(m Members) bool { return m.Count() >= 4 }, Tails: []int{0, 1, 4, 5}}
+	require.Equal(t, "any 1 node", facts(pagesInOneZone.Design())[commits])
+}
+
+func TestDiskLossIsToleratedOnlyWithAReadQuorumOfOthers(t *testing.T) {
+	losesDisks := func(write int) bool {
+		d := System{Zones: "abc", Write: func(m Members) bool { return m.Count() >= write }}.Design()
+		return slices.ContainsFunc(d.Faults(0).Budget.Claims, func(c faults.Claim) bool { return slices.Contains(c.Kinds, faults.KindLose) })
+	}
+	require.True(t, losesDisks(2))
+	require.False(t, losesDisks(1))
 }
 
 // The stored number of a scheme depends on this.

@@ -52,7 +52,7 @@ func volumeDesign(d scenario.Design, fixed *quorums, more ...func(*scenario.Valu
 		scenario.RoleSettings("storage", hotlogDisk, pagesDisk))
 
 	d.ReadSettings = func(v *scenario.Values) any { return readSettings(v, fixed) }
-	d.Facts = func(v *scenario.Values) []scenario.Fact { return readSettings(v, fixed).quorums.facts() }
+	d.Facts = func(v *scenario.Values) []scenario.Fact { return readSettings(v, fixed).facts() }
 	d.CanMissCommits = func(v *scenario.Values) bool { return !readSettings(v, fixed).quorums.overlap }
 	d.IneffectiveSettings = func(v *scenario.Values) []string {
 		if s := readSettings(v, fixed); s.rebalance > 0 && len(s.quorum.Node.Nodes) <= s.quorums.startNodes() {

@@ -37,6 +37,7 @@ type Recorder struct {
 	Journal     *journal.Writer      // nil in simulated runs
 	Narrative   *narrative.Log       // nil unless the run will have statements; its methods accept nil
 	OnExit      func(process string) // optional
+	OnBegin     func()               // optional
 	OnEnd       func(*checkers.Op)   // optional
 	OnFirstOp   func()               // optional; the workload has loaded its data
 
@@ -53,6 +54,9 @@ type Recorder struct {
 func (r *Recorder) Begin(op checkers.Op) int {
 	if r.ops == 0 && r.OnFirstOp != nil {
 		r.OnFirstOp()
+	}
+	if r.OnBegin != nil {
+		r.OnBegin()
 	}
 	r.ops++
 	op.ID = r.ops

@@ -17,6 +17,7 @@ import (
 	quorumdesign "tornpage/experiments/design/quorum"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/tpcb"
+	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
@@ -75,6 +76,15 @@ func TestLongestStall(t *testing.T) {
 	} {
 		assert.InDelta(t, want, measureCopies(t, "local", "", steps).LongestStall, float64(10*time.Millisecond), steps)
 	}
+}
+
+func TestIdleClientsAreNoStall(t *testing.T) {
+	p := measuredPlan(t, "local/tpcb", pacedWindow, smallBuffers)
+	p.Params = faults.WithValues(p.Params, faults.KV{Key: "rate", Value: "10"})
+
+	m := bench.StatsOf(runMeasured(t, p, nil).Stats).Measurement
+	require.Positive(t, m.Commits)
+	assert.Less(t, m.LongestStall, 10*time.Millisecond)
 }
 
 // crossingMachine counts the bytes that a server sends to the servers of other zones.

@@ -1,7 +1,10 @@
 package sqlscript
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +22,13 @@ import (
 // CommitMark is reached by an application's writer between a commit and its reply.
 const CommitMark = "sql.committed"
 
+var (
+	// invalidStates are the SQLSTATEs of unsupported SQL, of syntax errors and unknown names, and of a wrong number of parameters.
+	invalidStates = []string{notSupported, "42", "08P01"}
+	// scanError matches the errors of sql.Rows.Scan, which have no type.
+	scanError = regexp.MustCompile(`sql: (Scan error|expected \d+ destination)`)
+)
+
 // AppClient is one boot of a client whose Go code takes the place of sql.script and sql.check.
 type AppClient struct {
 	Operation func(seed uint64) error // the application sets these three
@@ -29,6 +39,8 @@ type AppClient struct {
 	state       *appState
 	interrupted bool // a fault may have failed a call to the writer in the current operation
 	worked      bool // one of its statements, other than BEGIN and the like, has succeeded
+	isInvalid   bool // the server has rejected its latest statement as unsupported or wrong
+	conns       []AppConn
 }
 
 // appState is what the clients of one run share.
@@ -64,7 +76,7 @@ func (a *appState) newClient(c *client) *AppClient {
 // operate is like client.run. An operation that the writer has served counts as committed, even if it fails:
 // an application may do so for ever, as when its seats are sold out, and the check "progress" judges the database.
 func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
-	c.interrupted, c.worked, c.interpreter.Slept = false, false, 0
+	c.interrupted, c.worked, c.isInvalid, c.interpreter.Slept = false, false, false, 0
 	err := c.Operation(r.Uint64())
 	c.m.Sleep(10 * time.Microsecond) // simulated time must advance
 
@@ -74,9 +86,17 @@ func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
 		c.state.successes++
 	}
 
-	if hasState(err, notSupported, "42") { // class 42 has syntax errors and unknown names
+	// Such mistakes would otherwise hide the rest of an operation in every run, behind others that succeed.
+	if err != nil && (c.isInvalid || hasState(err, invalidStates...) || scanError.MatchString(err.Error())) {
 		return checkers.Aborted, fmt.Errorf("an operation's SQL cannot run: %w", err)
 	}
+
+	// Its locks would stall the other clients, for which the database would be blamed.
+	c.conns = slices.DeleteFunc(c.conns, func(conn AppConn) bool { return conn.Wire.Broken() != nil })
+	if slices.ContainsFunc(c.conns, func(conn AppConn) bool { return conn.Wire.TxStatus() != 'I' }) {
+		return checkers.Aborted, errors.New("an operation has returned with its transaction open; end it with Commit or Rollback")
+	}
+
 	if err != nil && c.interrupted {
 		c.conn.Close() // so that the next operation waits for a writer
 		return checkers.Unknown, nil
@@ -109,7 +129,9 @@ func (c *AppClient) Connect(toReplica bool) (AppConn, error) {
 	for start := c.m.Now(); c.m.Now()-start < c.timeout; c.m.Sleep(retryPause) {
 		if conn.connect() {
 			if _, err := conn.conn.Query(greeting); err == nil {
-				return AppConn{conn.conn, conn, c}, nil
+				opened := AppConn{conn.conn, conn, c}
+				c.conns = append(c.conns, opened)
+				return opened, nil
 			}
 			conn.conn.Close()
 		}
@@ -135,6 +157,7 @@ func (c AppConn) Exec(text string, encode func(types []uint32) ([][]byte, error)
 		c.record(st, nil, err)
 	}
 
+	c.owner.isInvalid = hasState(err, invalidStates...)
 	isTemporary := c.worker == 0 && hasState(err, serializationFailure) // NDB's, since the invariant has no rival
 	c.owner.interrupted = c.owner.interrupted || !c.toReplica && (c.conn.Broken() != nil || causedByFault(err) || isTemporary)
 	c.owner.worked = c.owner.worked || err == nil && !outsideTransaction.MatchString(result.Tag) && result.Tag != "ROLLBACK"

@@ -2,6 +2,7 @@ package sqlscript
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"tornpage/checkers"
@@ -27,13 +28,16 @@ func (c *client) record(st script.Statement, result *pgwire.Result, err error) {
 
 	text := strings.Join(strings.Fields(st.Text), " ")
 	if len(st.Params) > 0 {
-		text += fmt.Sprintf(" with %.40q", st.Params)
+		text += " with " + formatValues(st.Params)
 	}
 	s := statement{line: fmt.Sprintf("%8s  %s on %s: %s -> ", format.Duration(c.env.Recorder.Now()), c.m.Name(), c.server, text)}
 
 	switch {
 	case result != nil && len(result.Rows) > 0:
-		s.line += fmt.Sprintf("%s: %.40q", result.Tag, result.Rows[:min(3, len(result.Rows))])
+		s.line += result.Tag + ":"
+		for _, row := range result.Rows[:min(3, len(result.Rows))] {
+			s.line += " " + formatValues(row)
+		}
 	case result != nil:
 		s.line += result.Tag
 	case err != nil && c.conn.Broken() == nil:
@@ -42,6 +46,16 @@ func (c *client) record(st script.Statement, result *pgwire.Result, err error) {
 		s.line, s.unansweredOn = s.line+unknownOutcome, c.application
 	}
 	c.statements = append(c.statements, s)
+}
+
+func formatValues(values [][]byte) string {
+	texts := slices.Repeat([]string{"NULL"}, len(values))
+	for i, v := range values {
+		if v != nil {
+			texts[i] = fmt.Sprintf("%.40q", v)
+		}
+	}
+	return fmt.Sprint(texts)
 }
 
 // addStatements makes the statements the details of a broken verdict. Shrinking leaves those that matter.
