@@ -54,13 +54,13 @@ func (s System) enumerate(name string) (*quorums, error) {
 		return nil, fmt.Errorf("a group has %d to %d copies, not %d", member.MinMembers, member.MaxMembers, n)
 	}
 	if s.Write == nil {
-		return nil, errors.New("Write is nil; give it the rule for a write quorum")
+		return nil, errors.New("the rule Write is nil; give it one for a write quorum")
 	}
 
 	var tails member.Slots
 	for _, index := range s.Tails {
 		if index < 0 || index >= n {
-			return nil, fmt.Errorf("Tails has %d, but the members are 0 to %d", index, n-1)
+			return nil, fmt.Errorf("the list Tails has %d, but the members are 0 to %d", index, n-1)
 		}
 		tails |= 1 << index
 	}
