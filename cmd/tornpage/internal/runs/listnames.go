@@ -56,5 +56,8 @@ func (n *namesJSON) print(a *app.App, required []string) {
 			marks[i] += "*"
 		}
 	}
-	fmt.Fprintf(a.Out, "\n  Marks that a step can wait for (*: a hunt must reach it; run --marks shows more)\n    %s\n\n", app.Indent(format.WrapList(marks), 4))
+
+	const width = 120 // about that of the table of settings
+	fmt.Fprintln(a.Out, "\n  Marks that a step can wait for (*: a hunt must reach it; run --marks shows more)")
+	fmt.Fprintf(a.Out, "%s\n\n", format.Wrap("    ", "    ", strings.Join(marks, ", "), width))
 }
