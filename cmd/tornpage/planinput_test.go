@@ -136,6 +136,15 @@ func TestCompletionOffersPlans(t *testing.T) {
 	require.Contains(t, stdout, "quorum.scheme=")
 }
 
+func TestListToleratesWhatTheQuorumsDo(t *testing.T) {
+	const diskLoss = "rot, misdirect-read, lose"
+	stdout, _ := expectExit(t, app.ExitClean, "list quorum/register")
+	require.Contains(t, stdout, diskLoss)
+
+	stdout, _ = expectExit(t, app.ExitClean, "list quorum/register --set quorum.scheme=1/3+read3")
+	require.NotContains(t, stdout, diskLoss)
+}
+
 func TestListStartsWithNames(t *testing.T) {
 	stdout, _ := expectExit(t, app.ExitClean, "list quorum/register")
 	lines := strings.Split(stdout, "\n")

@@ -94,6 +94,9 @@ func listOne(a *app.App, sc experiments.Scenario, f *runFlags, all bool) error {
 		return err
 	}
 
+	if budget := sc.SpaceWith(p.Config).Budget; budget != nil { // a layout may tolerate fewer faults
+		sc.Budget = *budget
+	}
 	j := describe(sc)
 	if j.Names, err = namesOf(sc, p); err != nil {
 		return err
