@@ -99,3 +99,42 @@ func TestDefineFlag(t *testing.T) {
 	require.Contains(t, stderr, `txn.sql:1: \gset expected one row`)
 	expectExit(t, app.ExitUsage, "run"+files+" -D seats")
 }
+
+// weakQuorum commits on s1, s2 and s4, and then lets a new writer hear only from the other three.
+const weakQuorum = `tornpage plan 1
+scenario quorum/register clients=2 think=10ms
+config quorum.scheme=3/6
+seed 1
+at 100ms for 100ms zone c down
+at 100ms for 100ms power-off s5-m
+at 200ms for 100ms zone a down
+at 200ms for 100ms power-off s2-m
+at 220ms boot db-m
+`
+
+func TestLostCommitLeadsToItsTakeover(t *testing.T) {
+	withPlan(t, weakQuorum)
+	expectExit(t, app.ExitViolation, "run mine.plan --html mine.html")
+	report, err := os.ReadFile("mine.html")
+	require.NoError(t, err)
+
+	_, exchange, _ := strings.Cut(string(report), `id="exchange-h"`)
+	exchange, _, _ = strings.Cut(exchange, "</section>")
+	require.Contains(t, exchange, "the check “quorums” broke")
+	require.Regexp(t, `s3 → db</b> state, group \d, .*complete 100/`, exchange)
+	require.Contains(t, exchange, "db: epoch 2")
+	require.InDelta(t, 20, strings.Count(exchange, `<g class="arrow`), 10, "10 to 30 arrows")
+
+	stdout, stderr, _ := typeInShell(t, "mine.plan", "goto 199ms", "state", "n install",
+		"set", "set fpw", "set quorum.scheme=9/6", "set quorum.scheme=3/6+read4", "save safe.plan")
+	require.Contains(t, stdout, "write quorum 3/6, read quorum 3/6")
+	require.Regexp(t, `db sends to s\d: install, .*history \[\(epoch 1, end 100/`, stdout)
+	require.Contains(t, stdout, "PASSED")
+	for _, refusal := range []string{"set: expected KEY=VALUE", "set fpw: expected KEY=VALUE", "set quorum.scheme=9/6: "} {
+		require.Contains(t, stderr, refusal)
+	}
+
+	saved, err := os.ReadFile("safe.plan")
+	require.NoError(t, err)
+	require.Contains(t, string(saved), "quorum.scheme=3/6+read4")
+}

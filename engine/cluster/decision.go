@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 
 	"tornpage/engine/host"
@@ -59,7 +60,9 @@ func readDecision(b []byte) (d decision, ok bool) {
 	return d, le.Uint32(b[12:]) == sumDecision(b)
 }
 
-func sumDecision(b []byte) uint32 { return sum(append(make([]byte, header), b[:12]...)) }
+func sumDecision(b []byte) uint32 {
+	return crc32.Checksum(append(make([]byte, 4), b[:12]...), crc32.MakeTable(crc32.Castagnoli))
+}
 
 // write blocks until d survives every crash.
 func (l *ledger) write(d decision) error {

@@ -1,10 +1,9 @@
 package cluster
 
 import (
-	"encoding/binary"
-	"fmt"
-	"hash/crc32"
 	"time"
+
+	"tornpage/engine/internal/codec"
 )
 
 // Role is what an instance is, and what a client looks for.
@@ -60,50 +59,37 @@ type message struct {
 	last   time.Duration // lease or TTL; 0: none
 }
 
-const (
-	magic   = 0x6c43 // "Cl"
-	version = 1
-	header  = 8
-	size    = header + 28
-	nobody  = 0xffff // as an index
-)
+const nobody = 0xffff // as an index
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+var frame = codec.Frame{Magic: 0x6c43, Version: 1} // "Cl"
+
+func (m *message) fields(c *codec.Codec) {
+	flags := uint8(m.health) << 1
+	if m.ready {
+		flags |= 1
+	}
+
+	codec.Enum(c, &m.role, roles, "role")
+	codec.Enum(c, &flags, uint8(stalled+1)<<1, "health")
+	m.ready, m.health = flags&1 != 0, health(flags>>1)
+	m.index = uint16(c.Len16(int(m.index), nobody, "index"))
+	c.U64(&m.id)
+	c.U64(&m.term)
+	c.I64((*int64)(&m.last))
+}
 
 // encode writes m to dst[:0].
 func encode(dst []byte, m *message) []byte {
-	le := binary.LittleEndian
-	dst = le.AppendUint16(dst[:0], magic)
-	dst = append(dst, version, byte(m.kind), 0, 0, 0, 0, byte(m.role), byte(m.health)<<1)
-	if m.ready {
-		dst[len(dst)-1] |= 1
-	}
-	dst = le.AppendUint16(dst, m.index)
-	dst = le.AppendUint64(dst, m.id)
-	dst = le.AppendUint64(dst, m.term)
-	dst = le.AppendUint64(dst, uint64(m.last))
-	le.PutUint32(dst[4:], sum(dst))
-	return dst
-}
-
-func sum(b []byte) uint32 {
-	return crc32.Update(crc32.Update(0, castagnoli, b[:4]), castagnoli, b[header:])
+	c := frame.Begin(dst, uint8(m.kind))
+	m.fields(&c)
+	return codec.Seal(c.Encoded())
 }
 
 func decode(b []byte) (m message, err error) {
-	le := binary.LittleEndian
-	switch {
-	case len(b) != size:
-		return m, fmt.Errorf("datagram of %d bytes, want %d", len(b), size)
-	case le.Uint16(b) != magic || b[2] != version:
-		return m, fmt.Errorf("datagram begins with %04x, version %d; want %04x, version %d", le.Uint16(b), b[2], magic, version)
-	case le.Uint32(b[4:]) != sum(b):
-		return m, fmt.Errorf("datagram of kind %d: checksum %08x, want %08x", b[3], le.Uint32(b[4:]), sum(b))
+	c, k := frame.Open(b, len(b))
+	m.kind = kind(k)
+	if m.fields(&c); m.kind == 0 || m.kind >= kinds || m.last < 0 {
+		c.Fail("datagram of kind %d, for %d ns: out of range", k, m.last)
 	}
-	m = message{kind: kind(b[3]), role: Role(b[8]), ready: b[9]&1 != 0, health: health(b[9] >> 1), index: le.Uint16(b[10:]),
-		id: le.Uint64(b[12:]), term: le.Uint64(b[20:]), last: time.Duration(le.Uint64(b[28:]))}
-	if m.kind == 0 || m.kind >= kinds || m.role >= roles || m.health > stalled || m.last < 0 {
-		return message{}, fmt.Errorf("datagram of kind %d, role %d, ready %d, for %d ns: out of range", b[3], b[8], b[9], m.last)
-	}
-	return m, nil
+	return m, c.Finish()
 }

@@ -1,14 +1,11 @@
 package lake
 
 import (
-	"cmp"
-	"fmt"
-
 	"tornpage/engine/internal/codec"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/lake/internal/rpc"
 	"tornpage/engine/lake/internal/safekeeper"
-	"tornpage/engine/wal"
+	"tornpage/engine/page"
 )
 
 // Types for tools that inspect the messages and disks of a deployment.
@@ -25,6 +22,8 @@ type (
 	ReadShardWALRequest = proto.ReadShardWAL
 	ShardWAL            = proto.ShardWAL
 	WALPart             = proto.WALPart
+	LSNReply            = proto.LSNReply
+	LeaseRequest        = proto.Lease
 	HeartbeatRequest    = proto.Heartbeat
 	HeartbeatReply      = proto.HeartbeatReply
 
@@ -48,29 +47,41 @@ func Decode(b []byte, v codec.Value) bool { return codec.Decode(b, v) == nil }
 // DecodeJournal decodes a chunk of a safekeeper's journal.
 func DecodeJournal(b []byte) JournalRecord { return safekeeper.DecodeRecord(b) }
 
-var methodNames = [256]string{
-	1: "vote", "elected", "append", "read-WAL", "recover", "read-shard-WAL", 32: "get-page", "get-size", "basebackup", "await-progress",
-	64: "get-map", "create-branch", "delete-branch", "move-shard", "move-safekeepers", "lease", "heartbeat",
+// Call is a request, and an empty value of the type that answers it.
+type Call struct {
+	Request Request
+	Reply   codec.Value
 }
 
-// DescribeRequest returns a request's type and LSNs, and the WAL positions that its sender reports.
-func DescribeRequest(f Frame) (text string, positions map[string]wal.LSN) {
-	text = cmp.Or(methodNames[f.Method], "request")
-	if m := new(proto.Append); DecodeAs(f, m) {
-		text += fmt.Sprintf(" of WAL from %v to %v", m.From, m.From+wal.LSN(len(m.Records)))
-	} else if m := new(proto.GetPage); DecodeAs(f, m) {
-		text += fmt.Sprintf(" for %v at %v", m.Page, m.At.LSN)
-	} else if m := new(proto.ReadWAL); DecodeAs(f, m) {
-		positions = map[string]wal.LSN{"received": m.From}
-	} else if m := new(proto.ReadShardWAL); DecodeAs(f, m) {
-		positions = map[string]wal.LSN{"received": m.From}
+// DecodeCall decodes the request in a frame.
+func DecodeCall(f Frame) (Call, bool) {
+	for _, call := range []Call{
+		{new(proto.Append), new(LSNReply)}, {new(proto.Vote), new(VoteReply)}, {new(proto.Elected), new(CopyState)},
+		{new(proto.ReadWAL), new(WALReply)}, {new(proto.ReadShardWAL), new(ShardWAL)}, {new(proto.Recover), new(proto.RecoverReply)},
+		{new(proto.GetPage), new(proto.PageReply)}, {new(proto.GetSize), new(proto.SizeReply)},
+		{new(proto.Basebackup), new(proto.BasebackupReply)}, {new(proto.AwaitProgress), new(proto.Progress)},
+		{new(proto.Heartbeat), new(HeartbeatReply)}, {new(proto.Lease), new(LSNReply)}, {new(proto.GetMap), new(ClusterMap)},
+		{new(proto.CreateBranch), new(ClusterMap)}, {new(proto.DeleteBranch), new(ClusterMap)},
+		{new(proto.MoveShard), new(ClusterMap)}, {new(proto.MoveSafekeepers), new(ClusterMap)},
+	} {
+		if DecodeAs(f, call.Request) {
+			return call, true
+		}
 	}
-	return text, positions
+	return Call{}, false
 }
 
-// FlushedLSN returns the position in a safekeeper's reply to an AppendRequest.
-func FlushedLSN(reply Frame) (lsn wal.LSN, ok bool) {
-	var m proto.LSNReply
-	ok = reply.Succeeded && Decode(reply.Body, &m)
-	return m.LSN, ok
+// DecodeReply fills in Reply, or returns the class of the server's error.
+func (c Call) DecodeReply(f Frame) error {
+	if !f.Succeeded {
+		return rpc.Code(f.Method)
+	}
+
+	switch reply := c.Reply.(type) {
+	case *ShardWAL:
+		reply.From = c.Request.(*ReadShardWALRequest).From
+	case *proto.PageReply:
+		reply.Page = new(page.Page)
+	}
+	return codec.Decode(f.Body, c.Reply)
 }

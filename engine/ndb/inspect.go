@@ -4,6 +4,7 @@ import (
 	"tornpage/engine/internal/codec"
 	"tornpage/engine/ndb/internal/proto"
 	"tornpage/engine/ndb/internal/redo"
+	"tornpage/engine/ndb/internal/transport"
 )
 
 // Types for tools that inspect the messages and disks of a cluster.
@@ -15,6 +16,7 @@ type (
 // Some values of Message.Kind.
 const (
 	MsgCommit          = proto.Commit
+	MsgEpochCommit     = proto.EpochCommit
 	MsgWriteCheckpoint = proto.WriteCheckpoint
 	MsgHeartbeatAck    = proto.HeartbeatAck
 	MsgWaiting         = proto.Waiting
@@ -36,14 +38,16 @@ const (
 // DecodeRedo decodes a chunk of a data node's log.
 func DecodeRedo(chunk []byte) RedoChunk { return redo.DecodeChunk(chunk) }
 
-// MessageKinds returns the types of the messages in one frame between two nodes.
-func MessageKinds(frame []byte) (kinds []string) {
+// MeshPort is the port on which nodes talk to each other.
+const MeshPort = transport.Port
+
+// DecodeFrame returns the messages in one frame between two nodes.
+func DecodeFrame(frame []byte) (messages []Message) {
 	for c := codec.Decoder(frame, 0); c.More(); {
 		var m Message
-		if m.Fields(&c); c.Err() != nil {
-			break
+		if m.Fields(&c); c.Err() == nil {
+			messages = append(messages, m)
 		}
-		kinds = append(kinds, m.Kind.String())
 	}
-	return kinds
+	return messages
 }

@@ -22,5 +22,15 @@ func DecodeResult(b []byte) (id uint64, succeeded bool) {
 	return a.id, err == nil && a.status == statusOK
 }
 
+// DescribeMessage returns the operation and key of a request, or the status of an answer. It returns "" for invalid bytes.
+func DescribeMessage(b []byte, isAnswer bool) string {
+	if a, err := decodeAnswer(b); isAnswer && err == nil {
+		return "object-reply, " + [statuses]string{"ok", "not found", "damaged", "failed", "precondition failed"}[a.status]
+	} else if q, err := decodeRequest(b); !isAnswer && err == nil {
+		return [ops]string{"", "put", "get", "list", "delete", "put-if-absent", "put-if-match"}[q.op] + " object " + q.key
+	}
+	return ""
+}
+
 // ListenPort returns Port or its default.
 func (c Config) ListenPort() host.Port { return c.withDefaults().Port }

@@ -15,6 +15,7 @@ import (
 // narrativeSystem collects what the design and the workload add to the record and the statements of a run.
 func (x *Run) narrativeSystem() narrative.System {
 	s := narrative.System{Marks: x.markMeanings(), Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Shorten: shortenError, Timeout: x.Settings.Timeout}
+	s.Describe = x.describeMessage
 	if !x.Spec.OwnEngine() {
 		s.FirstWriter, s.PageAt = scenario.WriterName, pagehistory.RelationFiles
 		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL

@@ -202,6 +202,9 @@ type Topology struct {
 	// Repairing optionally describes a repair or membership change that is under way or
 	// has just ended, or returns "". The check "quiet" polls it after the workload.
 	Repairing func() string
+	// DescribeMessage optionally decodes the design's own messages for the shell, --trace and reports. It returns
+	// the zero value for others. It gets every message in order, but only in a run that somebody looks at.
+	DescribeMessage func(Message) Description
 	// Ready optionally reports whether the servers besides the writer have started. A measured run waits for that.
 	Ready func() bool
 	// WorkloadEnded is optionally called before the final power cut.
@@ -213,6 +216,12 @@ type Topology struct {
 	// InheritedVerdicts is like Verdicts, for the design that this one derives from.
 	InheritedVerdicts func() []checkers.Verdict
 }
+
+// The types of Topology.DescribeMessage.
+type (
+	Message     = narrative.Message     // From, To, At, Port, IsReply, and Bytes, which are valid only during the call
+	Description = narrative.Description // a Text that begins with the type, and the sender's Positions and State by name
+)
 
 // DoesWithout declares that the writer keeps serving whatever happens to the given servers.
 func (t *Topology) DoesWithout(servers ...string) {

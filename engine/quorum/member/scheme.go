@@ -171,3 +171,11 @@ func (s Scheme) String() string {
 	}
 	return fmt.Sprintf("%d/%d", s.writes.threshold(), s.Size())
 }
+
+// Quorums names the write and the read quorum.
+func (s Scheme) Quorums() string {
+	if s.IsZoneAware() {
+		return s.String()
+	}
+	return fmt.Sprintf("write quorum %v, read quorum %d/%d", s, s.reads.threshold(), s.Size())
+}

@@ -40,6 +40,13 @@ func Decode(b []byte, m *Message) error {
 	return nil
 }
 
+// HasGroup reports whether m is about one protection group, which it is if its kind encodes one.
+func (m *Message) HasGroup() bool {
+	var decoded Message
+	err := Decode(Encode(nil, &Message{Kind: m.Kind, Group: 1}), &decoded)
+	return err == nil && decoded.Group == 1 && m.Group != AllGroups
+}
+
 // AppendNested appends m to the body of another message.
 func AppendNested(body []byte, m *Message) []byte {
 	c, encoded := codec.Encoder(body), Encode(nil, m)

@@ -110,6 +110,14 @@ const (
 	kinds
 )
 
+var kindNames = [kinds]string{
+	"", "append", "ack", "refused", "gossip-request", "gossip-fill", "take-over", "state", "fetch", "found", "install",
+	"get-page", "page", "get-size", "size", "copy", "copied", "staged", "restore", "recall", "recalled",
+	"subscribe", "started", "members", "stream", "hold", "piece", "backup-gap", "probe", "probed",
+}
+
+func (k Kind) String() string { return kindNames[k] }
+
 // Status is how a request ended.
 type Status uint8
 
@@ -125,6 +133,10 @@ const (
 	statuses
 )
 
+func (s Status) String() string {
+	return [statuses]string{"ok", "absent", "too old", "behind", "failed", "fenced", "unknown"}[s]
+}
+
 // Span is an epoch whose log counts up to End: what its writer appended above
 // is annulled. The last span of a history is the present writer's, and has no
 // End yet (0).
@@ -133,27 +145,27 @@ type Span struct {
 	End   wal.LSN
 }
 
-// Message is any message.
+// Message is any message. The tags name or hide its fields in traces.
 type Message struct {
-	Kind    Kind
+	Kind    Kind `text:"-"`
 	Status  Status
-	Group   uint32
-	Member  uint32 // epoch of the group's membership, as the sender knows it
+	Group   uint32 `text:"-"`
+	Member  uint32 `text:"membership"` // epoch of the group's membership, as the sender knows it
 	Epoch   uint64 // of the writer
-	Owner   uint64 // which of those who wanted this epoch
-	ID      uint64 // of a request, and of its answer
+	Owner   uint64 `text:"-"` // which of those who wanted this epoch
+	ID      uint64 `text:"-"` // of a request, and of its answer
 	Born    uint64 // the epoch in which a group, or a node's disk, began
 	Page    page.ID
 	Count   uint32
 	Groups  uint32 // how many protection groups the volume has
-	Next    uint32 // no transaction from here on has begun
+	Next    uint32 `text:"next XID"` // no transaction from here on has begun
 	At      wal.LSN
 	Need    wal.LSN
-	SCL     wal.LSN
-	VDL     wal.LSN
+	SCL     wal.LSN `text:"complete"`
+	VDL     wal.LSN `text:"durable"`
 	Floor   wal.LSN // nobody asks for pages older than this
 	History []Span
-	Config  []byte // encoded membership
+	Config  []byte `text:"-"` // encoded membership
 	Body    []byte // valid as long as what was decoded
 }
 

@@ -56,7 +56,7 @@ func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) 
 	out := &Recording{Pages: pages, Scenario: sc.Name, About: sc.About, Plan: faults.Print(p), WorkloadEnd: Never,
 		Notes: sc.Warnings(p), marks: map[markID]Series{}}
 	r := &recorder{Recording: out, wal: newWALTracker(out), inFlight: map[uint64]int{}, position: map[int64]int64{}}
-	result, err := sc.Trace(p, run.Options{Pages: pages, MaxEvents: maxEvents, Transcript: &narrative.Transcript{Emit: r.observeEvent}, System: bench.Instruments{Witness: &oracle.Witness{
+	result, err := sc.Trace(p, run.Options{Pages: pages, MaxEvents: maxEvents, Transcript: &narrative.Transcript{SkipsContents: true, Emit: r.observeEvent}, System: bench.Instruments{Witness: &oracle.Witness{
 		Built:  func(env *scenario.Env, t *scenario.Topology) error { return r.attach(p, env, t) },
 		Logged: r.wal.append, Position: r.wal.observePosition, Applied: r.wal.observeReplica, Disks: r.wal,
 		Faults: func(w faults.World) faults.World {

@@ -134,6 +134,7 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	}
 	quorum := d.cfg.Quorum
 	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
+	t.DescribeMessage = (&describer{&d.cfg, map[pendingCall]lake.Call{}}).describe
 	t.Endpoints.Branches = d.newServedBranches
 	t.WAL, t.FaultExits = scenario.SyncedOn(quorum.Size, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
 	t.Guarantees = scenario.StandardGuarantees

@@ -25,6 +25,7 @@ package mirrored
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -95,11 +96,26 @@ func Design() scenario.Design {
 	}
 }
 
+// describeRegister describes a write of the record that says which zones are current.
+func describeRegister(m scenario.Message) scenario.Description {
+	change, _ := objects.DecodeChange(m.Bytes)
+	register, err := volume.DecodeRegister(change.Body)
+	if m.To != metadataName || err != nil {
+		return scenario.Description{}
+	}
+
+	text := fmt.Sprintf("epoch %d, both zones", register.Epoch)
+	if register.Alone != "" {
+		text = fmt.Sprintf("epoch %d, only the zone of %s", register.Epoch, register.Alone)
+	}
+	return scenario.Description{Text: "put-register, " + text, State: map[string]string{"writes in": text}}
+}
+
 func build(env *scenario.Env) (scenario.Topology, error) {
 	cfg, check := volumeConfig(env), newZoneChecker(env)
 	t := scenario.Topology{
 		WAL:        &scenario.WALCopies{Disk: volumeDisk, Required: check.requiredCopies},
-		FaultExits: []error{volume.ErrContended}, DataCopies: 4,
+		FaultExits: []error{volume.ErrContended}, DataCopies: 4, DescribeMessage: describeRegister,
 	}
 	if check != nil {
 		cfg.Acknowledged, t.LaggingCopy = check.checkAcknowledged, check.staleZone

@@ -59,6 +59,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		env.Settings.Timeout = d.cfg.Lease() // a client may wait for real syncs on every data node
 	}
 	t := scenario.Topology{Nodes: d.nodes(), FaultExits: ndb.FaultExits(), DataCopies: 2 * d.cfg.Replicas} // in memory and in the log
+	t.DescribeMessage = d.describeMessage
 	if d.cfg.Replicas > 1 {
 		t.Guarantees, t.Primary = scenario.DurableAfterFailover|scenario.DurableAfterDiskLoss, d.cfg.DataNodes[0]
 	}

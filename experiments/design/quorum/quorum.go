@@ -167,6 +167,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
+	t.DescribeMessage = v.describeMessage
 	t.Guarantees = scenario.StandardGuarantees
 	if quorums.survivesLostDisk() {
 		t.Guarantees |= scenario.DurableAfterDiskLoss

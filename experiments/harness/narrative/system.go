@@ -27,6 +27,8 @@ type System struct {
 	CommitsAreOperations bool
 	// LossesAreKnown says that a run which passes has lost no acknowledged commit, except in its rollbacks.
 	LossesAreKnown bool
+	// Describe says what a message means. Only a run with a Transcript calls it, for every message in order.
+	Describe func(Message) Description
 	// Shorten removes from a server's error what reports leave out.
 	Shorten func(string) string
 	// Timeout is how long clients wait for an answer.

@@ -3,6 +3,7 @@ package narrative
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +32,8 @@ type Event struct {
 	Arrival uint64 // of a message that is sent: the event of its first delivery, or 0
 	IsLost  bool   // its message never arrives although no event drops it, or its sync leaves sectors in the cache
 
-	message string // the description of a message that is sent
+	Message Description // of a message that is sent
+
 	fileKey uint64 // of a file whose name shows only in a later event
 }
 
@@ -44,7 +46,7 @@ func (e Event) IsScheduling() bool {
 
 // Message is the payload of a Send event. It is valid only during that event.
 type Message struct {
-	Event    uint64
+	At       time.Duration
 	From, To string
 	Port     host.Port
 	IsReply  bool
@@ -59,10 +61,31 @@ func (m Message) String() string {
 	return fmt.Sprintf("request of %d bytes to port %d", len(m.Bytes), m.Port)
 }
 
-// Transcript is the optional part of a Record that has every event in words. The caller may set its functions before the run.
+// Description is what a message means. The shell shows the latest Positions and State of each server.
+type Description struct {
+	Text      string              // its type in one word, and then its main fields; "" if the message is not known
+	Positions map[string]page.LSN // the WAL positions that its sender has reached, by name
+	State     map[string]string   // the protocol state that it reveals about its sender, such as "epoch": "3"
+}
+
+// ProtocolState returns what the servers' messages among some events have revealed since each one's latest start, as sorted lines.
+func ProtocolState(events []Event) []string {
+	latest := map[[2]string]string{} // by server and name
+	for _, e := range events {
+		if e.Kind == trace.Boot {
+			maps.DeleteFunc(latest, func(key [2]string, _ string) bool { return key[0] == e.Process })
+		}
+		for name, value := range e.Message.State {
+			latest[[2]string{e.Process, name}] = e.Process + ": " + name + " " + value
+		}
+	}
+	return slices.Sorted(maps.Values(latest))
+}
+
+// Transcript is the optional part of a Record that has every event in words. The caller may set its first fields before the run.
 type Transcript struct {
-	// Describe says what a message means.
-	Describe func(Message) string
+	// SkipsContents saves the work of decoding messages.
+	SkipsContents bool
 	// Emit takes the events in order, and Events then stays empty. To bound the memory of
 	// a long run, it gets an event at most two windows later, even if its message is still in flight.
 	Emit func(Event)
@@ -95,9 +118,6 @@ func (r *Record) Transcribe(t *Transcript) {
 		t.Disks[machine] = r.world.Disks(machine)
 	}
 
-	if t.Describe == nil {
-		t.Describe = Message.String
-	}
 	r.world.OnSend(func(port host.Port, isReply bool, b []byte) {
 		t.sending = Message{Port: port, IsReply: isReply, Bytes: b}
 	})
@@ -109,7 +129,7 @@ func (t *Transcript) Latest() uint64 { return t.emitted + uint64(len(t.Events)) 
 // find returns an event, or a placeholder if it has been emitted.
 func (t *Transcript) find(n uint64) *Event {
 	if n <= t.emitted {
-		return &Event{N: n, message: "a message"}
+		return &Event{N: n, Message: Description{Text: "a message"}}
 	}
 	return &t.Events[n-t.emitted-1]
 }
@@ -214,16 +234,21 @@ func (t *Transcript) describeTraffic(raw *trace.Event, e *Event) string {
 	who, peer := e.Process, e.Peer
 	switch e.Kind {
 	case trace.Send:
-		t.sending.Event, t.sending.From, t.sending.To = e.N, who, peer
-		e.message = t.Describe(t.sending)
-		return fmt.Sprintf("%s sends to %s: %s", who, peer, e.message)
+		t.sending.At, t.sending.From, t.sending.To = e.At, who, peer
+		if describe := t.record.Describe; describe != nil && !t.SkipsContents {
+			e.Message = describe(t.sending)
+		}
+		if e.Message.Text == "" {
+			e.Message.Text = t.sending.String()
+		}
+		return fmt.Sprintf("%s sends to %s: %s", who, peer, e.Message.Text)
 	case trace.Deliver:
 		sent := t.find(t.record.world.SendEvent())
 		e.Sent, sent.Arrival = sent.N, cmp.Or(sent.Arrival, e.N)
-		return fmt.Sprintf("%s receives from %s: %s (sent in event %d)", who, peer, sent.message, sent.N)
+		return fmt.Sprintf("%s receives from %s: %s (sent in event %d)", who, peer, sent.Message.Text, sent.N)
 	case trace.Drop:
 		e.Process, e.Peer = peer, who
-		return fmt.Sprintf("a message from %s to %s is lost: %s", who, peer, t.find(e.N-1).message)
+		return fmt.Sprintf("a message from %s to %s is lost: %s", who, peer, t.find(e.N-1).Message.Text)
 	case trace.Connect:
 		return fmt.Sprintf("%s %s %s on port %d", who, [...]string{"connects to", "accepts a connection from"}[raw.Data], peer, raw.B)
 	}

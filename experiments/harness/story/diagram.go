@@ -31,10 +31,12 @@ type diagram struct {
 	lanes map[string]int // the middle of each
 	width int
 	foot  int // the lower end of the lanes
+
+	spacing int // the least distance between the starts of two arrows
 }
 
-func newDiagram(s *Story) *diagram {
-	d := &diagram{Story: s, lanes: map[string]int{}, foot: headHeight + len(s.Lanes)*laneHeight}
+func newDiagram(s *Story, spacing int) *diagram {
+	d := &diagram{Story: s, spacing: spacing, lanes: map[string]int{}, foot: headHeight + len(s.Lanes)*laneHeight}
 	for i, l := range s.Lanes {
 		d.lanes[l.Name] = headHeight + i*laneHeight + laneHeight/2
 	}
@@ -79,8 +81,9 @@ func (d *diagram) arrange(all bool) {
 			}
 		}
 	}
-	for _, a := range d.Arrows {
+	for i, a := range d.Arrows {
 		need(a.Sent, max(a.Sent, a.Came), 12)
+		need(d.Arrows[max(i-1, 0)].Sent, a.Sent, d.spacing)
 	}
 	slices.Sort(d.at)
 	d.at = slices.Compact(d.at)
@@ -166,12 +169,7 @@ func (d *diagram) height() int {
 func (d *diagram) picture() template.HTML {
 	d.b.Reset()
 	d.add(`<svg id="strip" width="%d" height="%d" role="img" aria-label="Space-time diagram; the numbered events are those of the list">`, d.width, d.height())
-	for i, l := range d.Lanes {
-		if i%2 == 0 {
-			d.add(`<rect class="band" x="0" y="%d" width="%d" height="%d"/>`, headHeight+i*laneHeight, d.width, laneHeight)
-		}
-		d.add(`<line class="life" x1="0" x2="%d" y1="%[2]d" y2="%[2]d"/>`, d.width, d.lanes[l.Name])
-	}
+	d.bands()
 	d.add(`<rect id="cursor" x="-20" y="0" width="10" height="%d"/>`, d.height())
 	for _, e := range d.Told {
 		d.add(`<line class="guide" x1="%[1]d" x2="%[1]d" y1="24" y2="%[2]d"/>`, d.of(e.Event), d.height()-2)
@@ -192,6 +190,16 @@ func (d *diagram) picture() template.HTML {
 	}
 	d.add(`</svg>`)
 	return template.HTML(d.b.String())
+}
+
+// bands draws the empty lanes.
+func (d *diagram) bands() {
+	for i, l := range d.Lanes {
+		if i%2 == 0 {
+			d.add(`<rect class="band" x="0" y="%d" width="%d" height="%d"/>`, headHeight+i*laneHeight, d.width, laneHeight)
+		}
+		d.add(`<line class="life" x1="0" x2="%d" y1="%[2]d" y2="%[2]d"/>`, d.width, d.lanes[l.Name])
+	}
 }
 
 // bar draws what lasts.

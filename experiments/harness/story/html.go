@@ -48,7 +48,7 @@ func (s *Story) HTML(w io.Writer) error {
 		"shape": shape, "portrait": portrait, "thousands": format.Count[uint64], "plural": format.Plural[int],
 		"time":  format.Duration,
 		"title": func(role string) string { return versionTitles[role] },
-		"chart": chanceChart, "timeline": drawTimeline,
+		"chart": chanceChart, "timeline": drawTimeline, "exchange": drawExchange,
 		"list": format.List,
 		"inc":  func(i int) int { return i + 1 },
 	}
@@ -99,7 +99,7 @@ func (s *Story) content() (*content, error) {
 		Opening uint64      `json:"opening,omitempty"`
 	}{Changes: s.Changes, Opening: s.openingEvent()}
 	if len(s.Told) > 0 {
-		d := newDiagram(s)
+		d := newDiagram(s, 0)
 		c.Names, c.Strip = d.names(), d.picture()
 		for _, e := range s.Told {
 			data.Told = append(data.Told, e.Event)

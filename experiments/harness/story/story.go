@@ -57,6 +57,8 @@ type Story struct {
 	Without []Without `json:"without,omitempty"`
 	// Chance shows when the failure became certain, if the plan was shrunk.
 	Chance *shrink.Chance `json:"chance,omitempty"`
+	// Exchange is set if the servers of a design sent messages to each other.
+	Exchange *Exchange `json:"exchange,omitempty"`
 	// Fork is set if the failure is a long fork.
 	Fork *Fork `json:"long_fork,omitempty"`
 	// Delays has lines of text about the delayed goroutines that the failure needs, and what ran meanwhile.

@@ -31,5 +31,5 @@ func arrowOf(e narrative.Event) Arrow {
 	case trace.Sync:
 		return Arrow{From: e.Peer, To: e.Process, Sent: e.N, Came: e.N, Text: "synced " + e.Name, Lie: e.IsLost}
 	}
-	return Arrow{From: e.Process, To: e.Peer, Sent: e.N, Came: e.Arrival}
+	return Arrow{From: e.Process, To: e.Peer, Sent: e.N, Came: e.Arrival, Text: e.Message.Text}
 }

@@ -37,6 +37,7 @@ type watch struct {
 	world     narrative.Transcript // of the second run, whose events go to keep
 	nearby    []narrative.Event    // those around the failure
 	traffic   []narrative.Event    // those of the operations that the verdict names
+	messages  []narrative.Event    // between servers, for the Exchange
 	logs      []Line               // around the failure
 	positions []checkers.Observation
 	records   []logged
@@ -89,6 +90,7 @@ func (w *watch) keep(e narrative.Event) {
 	if w.isNearby(e.N) && !e.IsScheduling() {
 		w.nearby = append(w.nearby, e)
 	}
+	w.keepMessage(e)
 	if w.isTraffic(e) {
 		w.traffic = append(w.traffic, e)
 	}
@@ -195,5 +197,6 @@ func (w *watch) tell(more More) *Story {
 	s.Pages = w.pages.tell(w.verdict.Evidence.Page)
 	s.Records = w.lostRecords()
 	s.Lines = w.eventLog()
+	s.Exchange = w.exchange(s)
 	return s
 }

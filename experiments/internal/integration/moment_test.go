@@ -6,14 +6,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
+	"tornpage/experiments/design/local"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/register"
 	"tornpage/faults"
 )
 
@@ -122,6 +128,66 @@ func TestTranscript(t *testing.T) {
 		require.True(t, strings.Contains(text, "step 1 ends (pause db)"), design)
 		require.False(t, strings.Contains(text, "message of type") || strings.Contains(text, "%!"), design)
 	}
+}
+
+func TestMessagesAndProtocolStateAreReadable(t *testing.T) {
+	for design, want := range map[string][]string{
+		"quorum": {
+			`sends to db: state, group 0, epoch 2, .*complete \w+/\w+`, `install, group 0, .*history \[\(epoch 1, end \w+/\w+\) \(epoch 2\)\]`,
+			`db: group 0 members s1 s2 s3 s4 s5 s6, write quorum 4/6, read quorum 3/6`, `s1: epoch 2`,
+		},
+		"lake": {
+			`vote-reply, granted, state \(member sk\d, .*term 2`, `append, generation 1, term 2, from \w+/\w+`,
+			`sk1: membership generation 1, members \[sk1 sk2 sk3\], quorum 2/3`, `db: term 2`, `replica: lease on LSN`,
+		},
+		"mirrored": {
+			`mir sends to vol: ack, epoch \d+, entry \d+`, `orders, term 1, lease \S+, instance db`,
+			`mir2: acknowledged up to epoch \d+`, `: writes in epoch \d+, both zones`, `monitor: lease \S+ for \w+ in term`,
+		},
+		"ndb": {
+			`prepare, view 1\.0, txn \d+, action \w+`, `d1: activated view ID 1\.0, active \[d1 d2 d3 d4\]`,
+			`d1: global checkpoint epoch 1\.\d+`, `d1: lease of d2 until`,
+		},
+	} {
+		r := recordPlan(t, "scenario "+design+"/register clients=2 think=20ms\nseed 1\nat 100ms for 20ms kill db\nat 500ms quiet\n")
+		early := slices.IndexFunc(r.Events, func(e narrative.Event) bool { return e.At > 450*time.Millisecond })
+		text := fmt.Sprint(r.Events) + strings.Join(narrative.ProtocolState(r.Events[:early]), "\n")
+
+		for _, pattern := range append(want, "step 1 ends") {
+			assert.True(t, regexp.MustCompile(pattern).MatchString(text), "%s lacks %s", design, pattern)
+		}
+		assert.Empty(t, regexp.MustCompile(`\w+ sends to \w+: \w+ of \d+ bytes \w+ port \d+|%!|PANIC`).FindString(text), design)
+	}
+}
+
+func TestDesignDescribesItsOwnMessages(t *testing.T) {
+	calls := 0
+	design := local.Design()
+	build := design.Build
+	design.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		topology, err := build(env)
+		topology.DescribeMessage = func(m scenario.Message) (d scenario.Description) {
+			if calls++; m.From == "db" && m.To == "c1" {
+				d = scenario.Description{Text: "greeting", State: map[string]string{"greeted": m.To}}
+			}
+			return d
+		}
+		return topology, err
+	}
+	sc, err := experiments.Compose(design, register.Workload())
+	require.NoError(t, err)
+	_, p := parsePlan(t, "scenario local/register ops=20 after=0\nseed 1\n")
+
+	_, err = sc.Trace(p, run.Options{})
+	require.NoError(t, err)
+	require.Zero(t, calls, "nobody looks at this run")
+
+	r, err := moment.Record(t.Context(), sc.Harness(), p)
+	require.NoError(t, err)
+	first := slices.IndexFunc(r.Events, func(e narrative.Event) bool { return e.Text == "db sends to c1: greeting" })
+	require.Equal(t, []string{"db: greeted c1"}, narrative.ProtocolState(r.Events[:first+1]))
+	require.Empty(t, narrative.ProtocolState(r.Events), "a restart forgets the state")
+	require.Regexp(t, `c1 sends to db: \S+ of keys`, fmt.Sprint(r.Events), "other messages keep their usual words")
 }
 
 func TestRunningOperationsHaveNoOutcomeYet(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
 	"tornpage/internal/format"
@@ -45,6 +46,7 @@ type MomentJSON struct {
 	Through   uint64              `json:"through_event"`              // the last event of the same crash
 	Text      string              `json:"text"`                       // the event as a sentence
 	Servers   map[string][]string `json:"server_positions,omitempty"` // the WAL positions that each last reached or reported
+	Protocol  []string            `json:"protocol_state,omitempty"`   // a line for each server and subject
 	Processes []moment.Process    `json:"processes"`
 	Faults    []string            `json:"faults"`
 	Log       []moment.Position   `json:"log"`
@@ -77,6 +79,7 @@ func (v *View) look(now *moment.Moment, q Query) (*MomentJSON, error) {
 	j := &MomentJSON{
 		Event: now.Event.N, Through: now.Through, Events: v.Run.Events, AtNS: int64(now.Event.At), Text: now.Event.Text, Servers: map[string][]string{},
 		Processes: now.Processes(), Faults: v.Run.Record().FaultsAt(now.Through), Log: now.Positions(), Torn: now.TornPages(),
+		Protocol: narrative.ProtocolState(v.Events[:now.Through]),
 	}
 	for _, p := range j.Processes {
 		positions := now.ServerPositions(p.Name)
@@ -167,6 +170,10 @@ func (v *View) Show(now *moment.Moment, q Query) error {
 		fmt.Fprintf(table, "  %s\tboot %d\ton %s\t%s\n", p.Name, p.Boots, p.Machine, state)
 	}
 	_ = table.Flush()
+	if j.Protocol != nil {
+		fmt.Fprintf(out, "protocol state, as each server last sent it:\n  %s\n", strings.Join(j.Protocol, "\n  "))
+	}
+
 	fmt.Fprintf(out, "active faults: %s\n", strings.ReplaceAll(format.WrapList(j.Faults), "\n", "\n  "))
 	label := "WAL positions"
 	var places []string

@@ -25,7 +25,7 @@ p [COUNT] [WORDS]     step back
 list [COUNT] [WORDS]  print the next 20 or COUNT such events, and stay here
 goto EVENT|TIME       go to an event, or to a time such as 302ms; a number alone works too
 messages              messages in flight
-state                 processes with their WAL positions, active faults and torn pages
+state                 processes with their WAL positions and protocol state, active faults and torn pages
 page REL/BLOCK        decode a page, in memory and on disk
 wal [LSN]             WAL records around LSN (default: end of WAL)
 ops                   running and recently finished operations
@@ -33,6 +33,7 @@ files                 files and their unsynced sectors
 plan                  the plan's steps, with their numbers
 inject STEP           add a step after this event, as in: inject for 50ms kill db
 drop STEP             remove the step with this number or text
+set KEY=VALUE...      change settings, as in: set quorum.scheme=4/6
 save FILE             write the changed plan
 quit
 
@@ -117,6 +118,8 @@ func (v *View) command(ctx context.Context, now *moment.Moment, word, rest strin
 		return v.inject(ctx, here, rest)
 	case "drop":
 		return v.drop(ctx, here, rest)
+	case "set":
+		return v.set(ctx, here, strings.Fields(rest))
 	case "save":
 		return here, v.save(rest)
 	case "help", "?":

@@ -61,6 +61,27 @@ func (v *View) drop(ctx context.Context, here uint64, which string) (uint64, err
 	return v.rerun(ctx, here, v.Run.Without(v.Run.Plan, matches[0]))
 }
 
+// set changes settings, each given as KEY=VALUE.
+func (v *View) set(ctx context.Context, here uint64, settings []string) (uint64, error) {
+	if len(settings) == 0 {
+		return here, errors.New("set: expected KEY=VALUE, such as: set checksums=on")
+	}
+
+	p := v.Run.Without(v.Run.Plan)
+	for _, text := range settings {
+		key, value, ok := strings.Cut(text, "=")
+		if !ok {
+			return here, fmt.Errorf("set %s: expected KEY=VALUE, without spaces", text)
+		}
+
+		var err error
+		if p, err = v.Scenario.Set(p, key, value); err != nil {
+			return here, fmt.Errorf("set %s: %w", text, err)
+		}
+	}
+	return v.rerun(ctx, here, run.DropAbsentClient(p))
+}
+
 // rerun replaces the run with that of the changed plan which keeps most of the past, and prints its verdict.
 // It returns the event to go on from, which is an earlier one if the change has affected the past.
 func (v *View) rerun(ctx context.Context, here uint64, plans ...faults.Plan) (uint64, error) {

@@ -56,7 +56,13 @@ func (m *Moment) PositionOf(name string) page.LSN {
 // ServerPositions returns, by name, the WAL positions that a server has reached or reported since its latest start.
 func (m *Moment) ServerPositions(server string) map[string]page.LSN {
 	since, all := m.latestBoot(server).Start.Event, map[string]page.LSN{}
-	for _, o := range slices.Concat(m.reported, m.writer) {
+	for _, e := range m.Events[since:m.Through] {
+		if e.Process == server {
+			maps.Copy(all, e.Message.Positions)
+		}
+	}
+
+	for _, o := range m.writer {
 		if o.Host == server && since <= o.Event && uint64(o.Event) <= m.Through && o.Name != "epoch" {
 			all[o.Name] = o.LSN
 		}

@@ -21,18 +21,16 @@ type Replay struct {
 	Run      *run.Traced
 	Events   []narrative.Event // the one with number n has the index n-1
 
-	pages    pagehistory.History
-	writer   []checkers.Observation // the WAL positions that writers reached, in order
-	reported []checkers.Observation // those that servers sent in messages, in order
-	records  []WALRecord
-	slowest  time.Duration // the longest time that a message took to arrive
+	pages   pagehistory.History
+	writer  []checkers.Observation // the WAL positions that writers reached, in order
+	records []WALRecord
+	slowest time.Duration // the longest time that a message took to arrive
 }
 
 // Record runs a plan. The error is about the plan.
 func Record(ctx context.Context, sc run.Scenario, p faults.Plan) (r *Replay, err error) {
 	r = &Replay{Scenario: sc}
-	messages := &describer{lakeCalls: map[lakeCall]string{}, report: func(o checkers.Observation) { r.reported = append(r.reported, o) }}
-	transcript := &narrative.Transcript{Describe: messages.describe}
+	transcript := &narrative.Transcript{}
 	witness := &oracle.Witness{
 		Position:  func(o checkers.Observation) { r.writer = append(r.writer, o) },
 		Logged:    func(m *wal.MTR, end wal.LSN) { r.logged(m, end, transcript.Latest()) },

@@ -9,7 +9,6 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/replay/moment"
 	"tornpage/internal/outfile"
 )
 
@@ -49,7 +48,7 @@ func (w *watchFlags) options(a *app.App) (opt run.Options, finish func() error, 
 	if err != nil {
 		return opt, nil, app.Unknown(err, "choose another file with --trace")
 	}
-	opt.Transcript = &narrative.Transcript{Describe: moment.MessageDescriber(), Emit: func(e narrative.Event) { f.WriteString(e.String() + "\n") }}
+	opt.Transcript = &narrative.Transcript{Emit: func(e narrative.Event) { f.WriteString(e.String() + "\n") }}
 	return opt, func() error {
 		if err := f.Commit(); err != nil {
 			return app.Unknown(err, "choose another file with --trace")

@@ -28,16 +28,16 @@ const (
 // cutoff without the branches created before it.
 type ClusterMap struct {
 	Version      uint64
-	StripePages  uint32
+	StripePages  uint32 `text:"-"`
 	Shards       []Attachment
 	Timelines    []Timeline // by ascending ID, so parents come first
-	NextTimeline TimelineID
+	NextTimeline TimelineID `text:"-"`
 }
 
 // Attachment assigns a shard to one run of a pageserver.
 type Attachment struct {
 	Node        string // empty until the first attachment
-	Incarnation uint64 // drawn by the pageserver at each start
+	Incarnation uint64 `text:"-"` // drawn by the pageserver at each start
 	Generation  uint64 // incremented by every attachment
 }
 

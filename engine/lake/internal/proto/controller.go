@@ -90,7 +90,7 @@ func (m *MoveSafekeepers) Fields(c *codec.Codec) {
 // knows. The reply is the LSN held, which is the cutoff if that is higher.
 type Lease struct {
 	Timeline TimelineID
-	Holder   uint64
+	Holder   uint64 `text:"-"`
 	LSN      wal.LSN
 }
 
@@ -143,7 +143,7 @@ func (m *Directive) Fields(c *codec.Codec) {
 // HeartbeatReply answers Heartbeat.
 type HeartbeatReply struct {
 	Copies      []CopyState // of a safekeeper
-	Incarnation uint64      // of a pageserver
+	Incarnation uint64      `text:"-"` // of a pageserver
 	Progress    []Progress  // of a pageserver
 }
 

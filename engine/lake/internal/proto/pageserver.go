@@ -50,7 +50,7 @@ func (m *GetPage) Fields(c *codec.Codec) {
 // PageReply answers GetPage. Set Page before decoding.
 type PageReply struct {
 	Exists bool
-	Page   *page.Page
+	Page   *page.Page `text:"-"`
 }
 
 // Fields implements codec.Value.

@@ -40,7 +40,7 @@ func (m *ReadShardWAL) Fields(c *codec.Codec) {
 type ShardWAL struct {
 	From  wal.LSN // as requested; it is not sent, so set it before decoding
 	End   wal.LSN
-	Parts []WALPart // in LSN order
+	Parts []WALPart `text:"-"` // in LSN order
 }
 
 // WALPart is either a run of consecutive whole records, or the stub of one record of other shards.

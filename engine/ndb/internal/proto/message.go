@@ -76,15 +76,15 @@ type TxnID uint64
 // Header has the fields that identify a request on its way through the cluster.
 type Header struct {
 	Txn                 TxnID
-	Call                uint32 // the SQL node's number for the request
-	Client, Coordinator NodeID
-	Route               Route
+	Call                uint32 `text:"-"` // the SQL node's number for the request
+	Client, Coordinator NodeID `text:"-"`
+	Route               Route  `text:"-"`
 }
 
 // Message is any message. Fields lists what each kind carries.
 type Message struct {
-	Kind   Kind
-	ViewID ViewID
+	Kind   Kind   `text:"-"`
+	ViewID ViewID `text:"view"`
 	Header
 	Op
 	Result
@@ -173,6 +173,8 @@ const (
 	SystemRestart
 	reasons
 )
+
+func (r Reason) String() string { return [reasons]string{"failure", "planned", "system restart"}[r] }
 
 // Change is the content of the messages of a view change.
 type Change struct {

@@ -22,6 +22,10 @@ const (
 	actions
 )
 
+func (a Action) String() string {
+	return [actions]string{"read", "share table", "lock", "insert", "update", "write"}[a]
+}
+
 // Op is an operation on one row.
 type Op struct {
 	Action     Action

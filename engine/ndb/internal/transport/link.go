@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	port host.Port = 86
+	// Port is where every node listens.
+	Port host.Port = 86
 	// redialPause is the longest pause between two refused dials.
 	redialPause = 200 * time.Millisecond
 	// maxDials bounds concurrent dials of a peer. A dial of a machine that is off
@@ -50,7 +51,7 @@ func (t *Mesh) Disconnect(peer proto.NodeID) {
 // IsGone reports whether the peer's machine refuses a connection, which proves
 // that the process that listened there has ended. It blocks.
 func (t *Mesh) IsGone(peer proto.NodeID) bool {
-	conn, err := t.m.Dial(t.m.Lookup(t.names[peer]), port)
+	conn, err := t.m.Dial(t.m.Lookup(t.names[peer]), Port)
 	if err == nil {
 		conn.Close()
 	}
@@ -101,7 +102,7 @@ func (t *Mesh) dial(peer proto.NodeID) {
 	}
 	l.dials++
 	t.m.Go("dial", func() {
-		conn, err := t.m.Dial(t.m.Lookup(t.names[peer]), port)
+		conn, err := t.m.Dial(t.m.Lookup(t.names[peer]), Port)
 		l.dials--
 		switch {
 		case err != nil:

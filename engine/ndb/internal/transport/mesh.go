@@ -67,7 +67,7 @@ func (t *Mesh) Start(threads int) {
 	for range threads {
 		t.m.Go("executor", func() { t.execute(threads) })
 	}
-	t.m.Listen(port, t.watch)
+	t.m.Listen(Port, t.watch)
 	t.dialMissing()
 	t.m.After(t.cfg.Heartbeat, t.tick)
 }
