@@ -48,7 +48,7 @@
 //
 // Slowdown: ten or more answers that each took half of that limit, with at most two faster ones in a row between them.
 // Near a fault, it is also ten answers that took twice the median latency, with at most eight faster ones in a row, if the
-// throughput fell by a quarter. It must last four times their median latency, and so must a stall within one of the first sort
+// throughput fell by a quarter. It must last four times their median latency, and so must a stall within one of the first sort, unless the writer was down in it
 // (slowdowns, longest_ns, median_ns, usual_ns).
 //
 // ReadOutage: as Stall, for reads on replicas and on the writer, whose limit is at least that of commits.

@@ -76,6 +76,7 @@ func (d *detector) healthyPace(answers []answer) pace {
 // judge finds the stops and slowdowns of a flow.
 func (d *detector) judge(f *flow, name string) {
 	slices.SortStableFunc(f.waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
+	f.meetsOutage = func(s span) bool { return !f.onReplica && d.downFor(d.FirstWriter, s) > 0 }
 	f.stops, f.slowdowns = f.findDisruptions(span{d.firstOperation(), d.cutAt}, func(s span) time.Duration {
 		least := calmFactor * f.least
 		if d.original != nil { // what falls just below the limit, or has lost its fault, has not disappeared

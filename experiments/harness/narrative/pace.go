@@ -36,6 +36,8 @@ type wait struct {
 type traffic struct {
 	answers []answer // in order of their ends
 	waits   []wait   // in order of their starts
+
+	meetsOutage func(span) bool // optional: the server was down during some of a span
 }
 
 // pace is how fast a healthy server answers.
@@ -85,10 +87,10 @@ func (t traffic) findDisruptions(within span, limit func(span) time.Duration) (s
 		}
 		from = gap.to
 
-		// Within a slowdown every gap is long, so a stop must stand out from that pace.
+		// Within a slowdown every gap is long, so a stop must stand out from that pace. An outage of the server always does.
 		least := limit(gap.span)
 		for _, slow := range slowdowns {
-			if slow.overlap(gap.span) > 0 {
+			if slow.overlap(gap.span) > 0 && (t.meetsOutage == nil || !t.meetsOutage(gap.span)) {
 				least = max(least, stopTails*slow.median)
 			}
 		}
