@@ -2,13 +2,11 @@ package checkers
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
-	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/page"
 )
@@ -28,8 +26,6 @@ func TestConversations(t *testing.T) {
 				return progressTurn(t, d)
 			case "gauges":
 				return gaugesTurn(d)
-			case "service":
-				return serviceTurn(t, d)
 			case "pages":
 				return pages.turn(d)
 			}
@@ -130,28 +126,6 @@ func progressTurn(t *testing.T, d *datadriven.TestData) string {
 		*p.to = v
 	}
 	return Progress(h, e).String() + "\n"
-}
-
-// serviceTurn reads calls and when they were owed an answer: "read 10ms 20ms",
-// "owed 0s 1s".
-func serviceTurn(t *testing.T, d *datadriven.TestData) string {
-	var waits []Wait
-	var owed []Span
-	for i, line := range slices.Collect(strings.Lines(d.Input)) {
-		f := strings.Fields(line)
-		var s Span
-		for n, to := range []*time.Duration{&s.From, &s.Until} {
-			at, err := time.ParseDuration(f[n+1])
-			require.NoError(t, err)
-			*to = at
-		}
-		if f[0] == "owed" {
-			owed = append(owed, s)
-		} else {
-			waits = append(waits, Wait{What: f[0], Event: int64(i), From: s.From, Until: s.Until})
-		}
-	}
-	return Service(waits, owed, 50*time.Millisecond).String() + "\n"
 }
 
 func gaugesTurn(d *datadriven.TestData) string {

@@ -19,7 +19,6 @@
 //	prefix      in place of linear and durable: recovery lost only the latest writes
 //	watermarks  declared orders of positions; one record per place; one writer
 //	progress    work goes on once faults stop; gauges stay within limits
-//	service     a storage answers soon, also under faults, while it owes that
 //	pages       storage returns the bytes that were appended
 //	needs       a writer keeps what its replicas have said that they read, and no more
 //

@@ -32,7 +32,7 @@ const (
 
 // The most that SlowDisk and LateSyncs stand for.
 const (
-	slowDiskFactor  = 4
+	SlowDiskFactor  = 4
 	lateSyncsFactor = 128
 	lateSyncsDelay  = 100 * time.Millisecond
 )
@@ -57,6 +57,7 @@ type Tolerance struct {
 	AtOnce  int // how many of the servers may be affected
 	// Holds optionally replaces AtOnce. It may look at the state of the run, which has no world yet while a plan is drawn.
 	Holds func(Impaired) bool
+	While string // Holds in words, for the table of lasting faults
 	// Repair is how much longer than after other faults it may take until the design serves again.
 	Repair time.Duration
 }
@@ -161,7 +162,7 @@ func impairmentOf(a Action) (im Impairment) {
 
 func slowness(f DiskFaults) Impairment {
 	switch {
-	case f.Slow <= slowDiskFactor && f.SyncDelay == 0:
+	case f.Slow <= SlowDiskFactor && f.SyncDelay == 0:
 		return SlowDisk
 	case f.Slow <= lateSyncsFactor && f.SyncDelay <= lateSyncsDelay:
 		return LateSyncs
@@ -258,7 +259,7 @@ func (g *generator) impair(server string, of Impairment) []Action {
 		choices = append(choices, cuts, cuts)
 	}
 	for _, d := range g.disksOf(server) {
-		for _, f := range []DiskFaults{{Stall: true}, {Stall: true}, {Slow: slowDiskFactor}, {SyncDelay: lateSyncsDelay}, {Full: true}} {
+		for _, f := range []DiskFaults{{Stall: true}, {Stall: true}, {Slow: SlowDiskFactor}, {SyncDelay: lateSyncsDelay}, {Full: true}} {
 			choices = append(choices, []Action{Disk{d, f}})
 		}
 	}

@@ -83,6 +83,7 @@ func (m *incarnation) Compute(t *coop.Task, gen uint32, debt int64) {
 
 // delayJob lets a job compete for a core only after delay nanoseconds.
 func (w *World) delayJob(on *machine, j job, delay int64) {
+	w.reportCoreWait(on, delay)
 	i := on.cpu.jobs.take()
 	*on.cpu.jobs.at(i) = j
 	w.q.Push(sched.Item{At: w.now + delay, Kind: evBehind, Ref: on.index, Gen: i})
@@ -170,8 +171,11 @@ func (w *World) addJob(m *machine, j job) {
 
 // slice lets job i run until it is done or its quantum is over.
 func (w *World) slice(m *machine, i uint32) {
-	d := min(m.cpu.jobs.at(i).left, int64(w.cfg.Quantum))
-	w.q.Push(sched.Item{At: w.now + m.cpu.elapsed(d, m.cpu.free), Kind: evCore, Ref: m.index, Gen: i})
+	length := m.cpu.elapsed(min(m.cpu.jobs.at(i).left, int64(w.cfg.Quantum)), m.cpu.free)
+	if len(m.cpu.queue) > 0 {
+		w.reportCoreWait(m, length)
+	}
+	w.q.Push(sched.Item{At: w.now + length, Kind: evCore, Ref: m.index, Gen: i})
 }
 
 // coreDone ends a slice: the job goes on, makes room, or is done.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"tornpage/engine/host"
 	"tornpage/sim/draw"
@@ -46,6 +45,9 @@ func (m *incarnation) answered(d *disk, asked uint64, at int64, ev host.WaitEven
 	if m.w.cfg.Timeshare && !woken {
 		m.group.Charge(at - m.w.now)
 		return
+	}
+	if woken {
+		m.w.reportDiskWork(d, at, ev)
 	}
 	m.until(at, ev)
 	if cost := m.w.cfg.Costs[work]; woken && cost > 0 {
@@ -145,9 +147,6 @@ func (v volume) SyncDir() error {
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
 	done := v.disk.d.SyncDirDone(v.w.now)
-	if v.w.onSync != nil {
-		v.w.onSync(FileID{Machine: v.disk.m.name, Disk: v.disk.name}, time.Duration(done-v.w.now))
-	}
 	v.answered(v.disk, asked, done, host.WaitDirSync, host.WorkWake)
 	v.note(5, "")
 	return v.disk.wrap("sync", "", v.disk.d.SyncDirTo(cut))
@@ -163,9 +162,9 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	asked, met := f.disk.d.Asked(), f.disk.d.Met()
 	early := f.f.BeginRead(off, len(b))
 	done := f.f.ReadDone(f.w.now, off, len(b))
-	f.reportWait(asked, done)
 	woken := asked != f.disk.d.Asked()
 	if met != f.disk.d.Met() {
+		f.w.reportDiskWork(f.disk, done, f.class.ReadEvent())
 		f.until(done, f.class.ReadEvent()) // WillRead has paid for it
 	} else {
 		f.answered(f.disk, asked, done, f.class.ReadEvent(), host.WorkFetch)
@@ -220,7 +219,6 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 		done = f.w.now
 	}
 	f.w.scheduleWriteback(f.disk)
-	f.reportWait(asked, done)
 	f.answered(f.disk, asked, done, f.class.WriteEvent(), host.WorkWake)
 	f.endWrite(off)
 	if err != nil {
@@ -238,12 +236,9 @@ func (f *file) Sync() error {
 	cut, began := f.f.SyncPoint(), f.w.Event()
 	f.delaySync(f.disk, f.class.SyncEvent())
 	f.ready(f.disk, f.class.SyncEvent())
-	asked, start := f.disk.d.Asked(), f.w.now
+	asked := f.disk.d.Asked()
 	f.syncWrites()
 	written, done := f.f.SyncFlush(f.w.now)
-	if f.w.onSync != nil {
-		f.w.onSync(f.fileID(), time.Duration(done-start))
-	}
 	if f.w.cfg.Costs[host.WorkWake] > 0 && written < done {
 		f.answered(f.disk, asked, written, f.class.SyncEvent(), host.WorkWake)
 		done += f.w.now - written // the flush was asked for once the writes were seen

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"time"
-
 	"tornpage/sim/simdisk"
 )
 
@@ -22,20 +20,6 @@ type FileID struct {
 
 // ObserveDisks sets the world's one disk observer.
 func (w *World) ObserveDisks(o DiskObserver) { w.diskObserver = o }
-
-// OnSync sets a function that is called when a sync begins, with the time that the device needs for it.
-// For a directory, file.Number is 0.
-func (w *World) OnSync(f func(file FileID, latency time.Duration)) { w.onSync = f }
-
-// OnDiskWait sets a function that is called when a read or write begins to wait for the device, with the length of that wait.
-func (w *World) OnDiskWait(f func(process string, latency time.Duration)) { w.onDiskWait = f }
-
-// reportWait reports a read or write that the page cache could not serve. asked is what Disk.Asked returned before it.
-func (f *file) reportWait(asked uint64, done int64) {
-	if f.w.onDiskWait != nil && asked != f.disk.d.Asked() {
-		f.w.onDiskWait(f.p.name, time.Duration(done-f.w.now))
-	}
-}
 
 func (f *file) fileID() FileID { return FileID{f.disk.m.name, f.disk.name, f.f.ID()} }
 

@@ -176,6 +176,7 @@ func (w *World) transit(f flow, at int64, n int, r *draw.Stream) int64 {
 	}
 	arrives := received + lat.Draw(r)
 	f.from.sent(f.to, n, arrives-at)
+	w.reportMessage(a, b, arrives)
 	return arrives
 }
 

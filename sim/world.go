@@ -52,9 +52,8 @@ type World struct {
 
 	diskObserver DiskObserver
 	lastAccess   fileCall
-	onSync       func(FileID, time.Duration)
+	onWork       []func(Work)
 	onSend       func(port host.Port, isReply bool, b []byte)
-	onDiskWait   func(string, time.Duration)
 	onExit       func(host.Machine, error)
 	poll         func()
 	pollAt       uint64 // the event at which poll is next due

@@ -85,12 +85,12 @@ const storageCatchUp = 10 * time.Second
 
 // awaitReplicas gives every replica and storage node time to get the first commit after
 // the faults ended, or the last one if there was none, and notes one that does not.
-func (x *checkedRun) awaitReplicas(commitsBeforeQuiet int) sim.Why {
+func (x *checkedRun) awaitReplicas() sim.Why {
 	commits := x.Recorder.History.Commits
 	if len(commits) == 0 {
 		return sim.TimeUp
 	}
-	owed := min(commitsBeforeQuiet+1, len(commits))
+	owed := min(x.check.CommitsBeforeQuiet+1, len(commits))
 	target := commits[owed-1].LSN
 	why := x.awaitCatchUp(target, x.Spec.Patience(), x.laggingReplica)
 	if why == sim.TimeUp && x.lagging == nil && x.Topology.LaggingCopy != nil {
@@ -112,42 +112,39 @@ func (x *Run) laggingReplica(target wal.LSN) string {
 	return ""
 }
 
-// awaitCatchUp runs until lagging names nobody, for at most bound.
-func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging func(wal.LSN) string) sim.Why {
-	why := sim.TimeUp
-	for end := x.World.Now() + x.check.Limit(bound); why == sim.TimeUp; x.Revive() {
-		who := lagging(target)
-		if who == "" {
-			break
-		}
-		if x.World.Now() >= end {
-			x.lagging = x.timeoutNow("%s still lacks the commit at %v after %v to catch up", who, target, x.check.Limit(bound))
-			break
-		}
-		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+// awaitCatchUp runs until lagging names nobody, and notes if that does not happen within the budget.
+func (x *checkedRun) awaitCatchUp(target wal.LSN, budget time.Duration, lagging func(wal.LSN) string) sim.Why {
+	who, limit, why := x.await(budget, func() string { return lagging(target) })
+	if who != "" {
+		x.lagging = x.timeoutNow("%s still lacks the commit at %v after %v to catch up", who, target, limit)
 	}
 	return why
 }
 
 // awaitRepairs runs until storage has stopped repairing itself, and notes if it does not.
 func (x *checkedRun) awaitRepairs() sim.Why {
-	why := sim.TimeUp
-	for end := x.World.Now() + x.check.Limit(storageCatchUp); why == sim.TimeUp; x.Revive() {
-		repair := x.Topology.Repairing()
-		if repair == "" {
-			break
-		}
-		if x.World.Now() >= end {
-			x.restless = x.timeoutNow("after %v with no client running, %s", x.check.Limit(storageCatchUp), repair)
-			break
-		}
-		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+	repair, limit, why := x.await(storageCatchUp, x.Topology.Repairing)
+	if repair != "" {
+		x.restless = x.timeoutNow("after %v with no client running, %s", limit, repair)
 	}
 
 	if why == sim.TimeUp {
 		x.idlePeriods++
 	}
 	return why
+}
+
+// await runs the world until pending returns "". If the budget is used up first, it returns that text and the time limit.
+func (x *checkedRun) await(budget time.Duration, pending func() string) (overdue string, limit time.Duration, why sim.Why) {
+	why = sim.TimeUp
+	for start := x.World.Now(); why == sim.TimeUp; x.Revive() {
+		text := pending()
+		if limit = x.check.Limit(start, budget); text == "" || x.World.Now() >= start+limit {
+			return text, limit, why
+		}
+		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+	}
+	return "", limit, why
 }
 
 // timeoutNow returns the violation of a time limit that passes at the current event.

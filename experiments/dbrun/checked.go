@@ -13,7 +13,7 @@ import (
 	"tornpage/sim"
 )
 
-// checkedRun has the database's part of a run.Checked. It implements run.Subject and run.Allowance.
+// checkedRun has the database's part of a run.Checked. It implements run.Subject and run.Inspector.
 type checkedRun struct {
 	*Run
 	check *run.Checked
@@ -24,22 +24,16 @@ type checkedRun struct {
 	idlePeriods     int               // in which storage had to stop repairing itself
 	ioErrorsAtExit  map[string]uint64 // by process: injected I/O errors when it last exited
 
-	commitsBeforeQuiet int
-	working            workStreak
-	reads              readSample    // the latest
-	lastBusy           time.Duration // when wasBusy last held
-	busyAuditUntil     time.Duration // a busy writer extends the audit until then
-	overload           string        // describes a client that was slow, but not stuck
-	flapping           string        // describes repeated failovers before the final power cut
+	work     workSample // the latest
+	flapping string     // describes repeated failovers before the final power cut
 }
 
 // Check makes a run that has been built a checked one.
 func (x *Run) Check() error {
 	c := &checkedRun{Run: x, ioErrorsAtExit: map[string]uint64{}}
 	c.check = run.NewChecked(x.Run, c)
-	c.check.Allowance, c.check.Patience = c, x.Spec.Patience()
+	c.check.Inspector, c.check.Budget, c.check.Timers = c, x.Spec.Patience(), c.timers()
 	c.check.IsDamaged, c.check.Availability = x.Observer.HasReadWrongPage, x.Availability()
-	c.check.Slowdown = max(1, x.Topology.Slowdown) * c.slowdown()
 	return c.check.AdaptLoad(x.load())
 }
 
@@ -80,7 +74,7 @@ func (x *checkedRun) InitTime() time.Duration { return x.Env.InitTime }
 
 // BeforeCrash lets the servers catch up and release their locks, since the power cut would revive one that is stuck.
 func (x *checkedRun) BeforeCrash() sim.Why {
-	why := x.awaitReplicas(x.commitsBeforeQuiet)
+	why := x.awaitReplicas()
 	if why == sim.TimeUp && x.Topology.Repairing != nil {
 		why = x.awaitRepairs()
 	}

@@ -21,49 +21,61 @@
 //   - rows ends once a server has been given a wrong or a zeroed page. It, replay and reread are off under
 //     zero-damaged and trust-cache, and crash-safe is off under trust-cache.
 //
+// # Budgets
+//
+// Every wait below counts against a clock.Clock, which hardware slows down.
+//
+//   - progress: After the faults, each client commits within 2 s, or 10 s with tables. It then makes as many commits as
+//     the setting "after" says, and the clients finish without a pause of 30 s. One step of the final audit takes at
+//     most 30 s, and 30 s more for every 500 pages.
+//   - service: While Topology.Availability covers all active faults, or none is active, writes, reads on the writer and
+//     connections to it each succeed within the budget of progress plus Tolerance.Repair.
+//   - service, on quorum and lake: A call of the storage returns within the budget of its timing.Obligation.
+//   - catch-up: Every replica applies the first commit after the faults within the budget of progress, from the
+//     workload's end. Every segment and safekeeper gets it within 10 s, without a restart.
+//   - quiet: Quorum storage stops replacing segments within 10 s of the workload's end.
+//   - leaks: Whatever a writer, a replica or a data node of ndb held while the clients worked is released within 30 s of
+//     their end. The lock of a vacuum is not judged. Like panic, this check is listed only if it fails.
+//
+// # What extends or waives a budget
+//
+//  1. Hardware slows the clock down, unless a fault has made it more than four times slower. For a call of the storage, only
+//     that of the nodes and the callers does, no fault may have slowed it, waits for a core are free, and a page read is
+//     allowed eight syncs.
+//  2. So does a writer that mostly reads pages, restores a snapshot or runs pg_sleep, while no commit waits for it.
+//  3. Configured waits are added: twice Topology.Timers and the think time, a throttled vacuum,
+//     and a long timeout if the plan can lose a request.
+//  4. So is Env.InitTime, in which a user's script sets up or sleeps.
+//  5. A client may queue, or wait for the workload's data, for as long as the server commits once in each budget.
+//     The run warns of overload. A user's own servers show no commits, so there the budget grows with every eight clients.
+//  6. A client that is owed a commit raises its timeout to an eighth of its wait, to more on slow hardware, and to 15 s
+//     or more once its budget has passed. With more than eight clients, it also raises its timeout after a failure.
+//  7. Under service, a client may wait out its timeout once for each writer or proxy that does not answer, if another one exists.
+//  8. Under service, each new fault other than a slow disk begins a new period. A server that has exited counts as dead
+//     unless restart.delay is set.
+//  9. service judges no period before the first commit, none in which clients seldom tried, no run with disk.size, and no run that
+//     fails another check, except for slowness after the faults.
+//  10. A call of the storage is not owed until its caller and enough nodes have recovered from their faults, nor to a deposed
+//     writer, nor while a spare safekeeper joins.
+//  11. A check is undecided if a fault after the horizon may have used up its time. See package run.
+//  12. progress is undecided if a run on slow settings uses up its events before its budget.
+//
+// Rules 1 to 3 and 6 do not apply to the RecoveryTime of a user's own scenario. A server's own lease or timeout does not grow,
+// so a round trip that exceeds it can cause a real stall. Likewise, a standby never passes catch-up if the writer produces more
+// than wal.held during each base backup.
+//
 // # Conditions of the checks
 //
-// progress gives each client 2 s to commit once the faults have stopped, or 10 s with
-// tables. With more than eight clients that time grows in proportion, provided that the
-// client does commit in the end and that some client commits within the base time. Such
-// clients also raise their timeout after a failure; see Excuse for slower ones.
-// Every client must also finish, which can require a write: see scenario.Client.OwesWrite.
-// The final audit may take any time, but at most 30 s for one step, and 30 s more for
-// every 500 pages of the database. Topology.Slowdown multiplies these limits, by ten if
-// object storage has the latency of S3.
-//
-// The limits of progress also grow with settings beyond those that hunts draw: a slower disk or
-// network, a smaller cache in front of S3, a heavily throttled vacuum, or longer pauses, leases
-// and timeouts. A server's own lease or timeout does not grow, so a round trip that exceeds it can
-// cause a real stall. Likewise, a standby never passes catch-up if the writer produces more than
-// wal.held during each base backup.
-//
-// After the faults, each client must make as many commits as the setting "after" says. Reads count
-// as commits. So if all writes since the faults have failed, or the last 20, the clients also go
-// on until a write commits. The check fails if they get no further for 30 s, as they do when a disk
-// stays full. With after=0 nothing is required, and the run warns if no client committed. If a
-// user's SQL script gets no result after the faults, one client tests writes by creating and
-// dropping a view.
+// For progress, reads count as commits. So if all writes since the faults have failed, or the last 20, the clients also go
+// on until a write commits. With after=0 nothing is required, and the run warns if no client committed. If a
+// user's SQL script gets no result after the faults, one client tests writes by creating and dropping a view.
 //
 // A run that has failed ends early. Once "pages" is broken or a server has refused a page, the clients
-// and the audit get the time limit of progress instead of 30 s. A server without a replica or a
+// and the audit get the budget of progress instead of 30 s. A server without a replica or a
 // standby is given up after it has refused the same damaged data on three starts in a row.
 //
-// A client that misses its time limit stays in the run, with a longer timeout. The run then passes
-// with a warning of overload, if all of these hold:
-//
-//   - Every client finishes.
-//   - The server never refused that client. A timeout, a conflict, a deliberate rollback and a
-//     replica's error are not refusals. With slow settings, a failover is not one either.
-//   - The server kept working. It may pause for one time limit after a commit, and for a twentieth
-//     of it after other work, or longer if the user's script sleeps. Changing a page counts as
-//     work. While no commit waits, so do mostly reading pages, restoring a snapshot, and pg_sleep.
-//     Such work also extends the 30 s up to tenfold.
-//
-// No such allowance applies to the RecoveryTime of a user's own scenario. A run may take 20 million
-// events, or 20,000 for each operation if that is more. While no operation succeeds, it may take about
-// 400,000 for each server, and more with long faults, large tables or slow settings. An overrun breaks
-// the check events, or leaves it undecided if slow settings may be the cause.
+// A run may take 20 million events, or 20,000 for each operation if that is more. While no operation succeeds, it may take about
+// 400,000 for each server, and more with long faults, large tables or slow settings. An overrun breaks the check events.
 //
 // synced needs no crash and does not trust the engine's flush LSN. It finds each record's
 // checksum in the bytes written to the simulated disks, and counts a machine once a later
@@ -77,36 +89,8 @@
 // reports damage, and a torn page with full-page writes off only one that reports a bad
 // page.
 //
-// On every design, service judges the times in which Topology.Availability covers all active faults, or none is active.
-// Each new fault other than a slow disk begins a new period. A period fails if writes, reads on the writer or connections
-// to it have no success for the time limit of progress plus Tolerance.Repair, although clients keep trying. A server that
-// has exited counts as dead unless restart.delay is set. A period that begins before any operation has committed is not
-// judged, nor is a run that fails another check, except for slowness after the faults.
-//
-// Two rules allow for the clients' timeout. The limit grows by that timeout for each writer or proxy that does not answer,
-// if another one exists. And if the server commits while requests have failed for a quarter of the limit, the clients take
-// the limit for their timeout and the clock restarts, once in a run.
-//
-// leaks polls what writers, replicas and the data nodes of ndb hold, from the end of the faults on. Once the clients have
-// finished, whatever was held at an earlier poll must be released within 30 s, which work extends as above. The lock of
-// a vacuum is not judged. Like panic, this check is listed only if it fails.
-//
-// On quorum storage, service also allows a storage call 30 ms (two hedged reads and two lost
-// messages) while the caller is healthy and the write quorum has a node to spare. With none
-// to spare, or while every write quorum includes a disk whose sync takes over 15 ms, it adds
-// the slowest healthy disk response. A node counts as unhealthy during a fault on it or its
-// link, until syncs that began during the fault have ended, and for 300 ms afterwards, or
-// until a page copy that began by then is complete. IOPS-limited disks (gp3) are not judged,
-// nor is a writer once its successor has started. With disk.sync or a low disk.mbps, the syncs of
-// healthy nodes do not count until those nodes have the WAL that the call needs.
-//
-//   - balance: After the last recovery, the reader endpoint rotates over all replicas within
-//     2 s.
-//   - catch-up: Every replica applies the first commit after the faults stop, within 2 s of
-//     the workload's end (10 s with tables). Every segment and safekeeper gets it within 10
-//     s, without a restart.
-//   - quiet: Quorum storage stops replacing segments within 10 s of the workload's end.
+// For balance, the reader endpoint must rotate over all replicas within 2 s of the last recovery.
 //
 // Reading route: run.go, mode.go, compute.go; checked.go with exits.go, catchup.go, leaks.go and setup.go;
-// replay.go, reread.go and origin.go; allowance.go; load.go.
+// replay.go, reread.go and origin.go; budget.go; load.go.
 package dbrun

@@ -66,16 +66,14 @@ func (x *checkedRun) awaitReleases() sim.Why {
 
 	why := sim.TimeUp
 	for ; why == sim.TimeUp; x.Revive() {
-		leaks.poll(x.World)
+		x.Poll() // a statement can go on long after its client has timed out
 		i := slices.IndexFunc(leaks.held, isOld)
 		if i < 0 {
 			break
 		}
 
-		// A statement can go on long after its client has timed out.
-		x.extendStreak()
 		waited := x.World.Now() - start
-		if waited >= x.check.StallLimit(x.check.Limit(run.LoadBound)) && !x.StillBusy(start) {
+		if waited >= x.check.StallLimit(start, run.LoadBound) {
 			leaks.err = x.timeoutNow("after %v with no client running, %s still holds %s", waited.Round(time.Second), leaks.held[i].server, leaks.held[i].what)
 			break
 		}

@@ -25,7 +25,7 @@ func (x *checkedRun) describeUnfitTimeout() string {
 		case value == 0: // no limit
 		case value <= roundTrip, !isGiven && value < 2*roundTrip:
 			return fmt.Sprintf("%s=%v is too short for a network whose round trip takes about %v", s.Key, value, roundTrip)
-		case isGiven && value > x.check.Limit(x.Spec.Patience()):
+		case isGiven && value > x.check.Limit(0, x.Spec.Patience()):
 			return fmt.Sprintf("%s=%v is longer than the checks wait for a server", s.Key, value)
 		}
 	}

@@ -187,9 +187,9 @@ type Topology struct {
 	// Availability optionally declares the lasting faults through which commits and reads resume, within the
 	// time limit of "progress". The check "service" verifies that. Every design must serve with faults.SlowDisk.
 	Availability faults.Availability
-	// Slowdown optionally multiplies the time limits of the checks "progress" and "catch-up",
-	// under settings that make storage much slower than usual.
-	Slowdown int
+	// Timers is optionally the sum of the leases and timeouts that a recovery may have to wait out.
+	// The budgets of the checks have room for less than a second of them, and grow by twice the rest.
+	Timers time.Duration
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
 	Instances  []string
@@ -235,10 +235,6 @@ type Dependency struct {
 	Needed, Copies int
 	Unused         []string // optional: the spares, which hold no copy when the run begins
 }
-
-// S3Slowdown is the Topology.Slowdown of a design whose object store has the latency of S3. A
-// recovery makes many requests in a row, each of which then takes 100 ms or more.
-const S3Slowdown = 10
 
 // WALCopies says where a design must have synced a WAL record before it
 // acknowledges a later commit. The runner recognizes a record by its checksum in

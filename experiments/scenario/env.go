@@ -91,7 +91,7 @@ type Env struct {
 	// WorkSteps is optionally incremented during long work that neither commits nor reads a page, such as
 	// restoring a snapshot. The check "progress" then takes the server for slow, not stuck.
 	WorkSteps int
-	// AuditExtension is added to AuditTimeout on slow storage or hardware.
+	// AuditExtension is added to the timeout of a request of the final audit, so that the run decides when to give up.
 	AuditExtension time.Duration
 
 	// The remaining fields are set after Design.Build returns.

@@ -153,6 +153,9 @@ func (v *device) slowed(done int64) int64 {
 // leaves it as it was was served by the page cache.
 func (d *Disk) Asked() uint64 { return d.dev.draws + d.dev.met }
 
+// Slowness returns the factor by which a fault slows the device now, and when the last call completes that it has slowed.
+func (d *Disk) Slowness() (factor, until int64) { return d.dev.slow, d.dev.slowUntil }
+
 // cached is a call that only copies n bytes of memory.
 func (v *device) cached(now int64, n int) int64 {
 	return now + v.callNS + int64(n)*v.bytePS/1000

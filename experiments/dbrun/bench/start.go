@@ -65,6 +65,6 @@ func (x baseMode) build(mode dbrun.Mode, procedure run.Procedure) error {
 
 // audit ends a run. Its data is large, and a crash loop ends it at once.
 func (x baseMode) audit(bound time.Duration) sim.Why {
-	why, _ := x.PowerCycle(func() time.Duration { return bound }, func() bool { return x.CrashLoop() != nil })
+	why, _ := x.PowerCycle(func(time.Duration) time.Duration { return bound }, func() bool { return x.CrashLoop() != nil })
 	return why
 }

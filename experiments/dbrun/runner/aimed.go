@@ -178,7 +178,7 @@ func (s Scenario) drawLastingFaults(p faults.Plan, space faults.Space, x *dbrun.
 	}
 
 	server := func(e faults.End) []string { return []string{strings.TrimSuffix(e.Name, "-m")} } // these faults name no zone
-	patience := x.Spec.Patience() * time.Duration(max(1, x.Topology.Slowdown))
+	patience := x.Spec.Patience() + x.DesignTimers()
 	p, isAdded := faults.AddLastingFaults(p, space, x.Availability(), server, patience)
 	if !isAdded {
 		return p

@@ -27,7 +27,8 @@ func (c *tier) declareAvailability(t *scenario.Topology) {
 		holdsLocks := impaired.Count(faults.Paused, proxies...) > 0 && c.leases.hasAbandonedTransaction()
 		return impaired.Count(outage, proxies...) < len(proxies) && !holdsLocks
 	}
-	t.Availability = append(t.Availability, faults.Tolerance{Servers: proxies, Of: outage, Holds: holds})
+	t.Availability = append(t.Availability, faults.Tolerance{Servers: proxies, Of: outage, Holds: holds,
+		While: "one is healthy, and no paused one has an open transaction"})
 	t.DoesWithout(MemcachedName)
 }
 

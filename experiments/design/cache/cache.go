@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"tornpage/engine/cluster"
 	"tornpage/engine/db"
@@ -73,7 +72,7 @@ type tier struct {
 }
 
 func (c *tier) addTo(t *scenario.Topology) {
-	t.Slowdown = max(1, t.Slowdown) + int(c.Lease/time.Second) // a writer waits for one lease when it starts
+	t.Timers += c.Lease // a writer waits for one lease when it starts
 
 	if c.Pgpool && !c.Disabled {
 		t.Guarantees = cmp.Or(t.Guarantees, scenario.StandardGuarantees) &^ (scenario.Linearizable | scenario.LinearizableReplicas)

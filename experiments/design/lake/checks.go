@@ -25,14 +25,13 @@ const (
 	checkBranches  = "branches"     // a timeline shows its own writes and its ancestors' up to the branch point
 	checkRetention = "retention"    // retained history stays readable, and the cutoff honours horizons and leases
 	checkChains    = "chains"       // with image pushdown, a read replays fewer than 2K deltas
-	checkService   = "service"      // commits do not wait for one faulty safekeeper
 	checkCopies    = "wal-copies"   // every member catches up once the faults end
 )
 
 // checkUnits lists the checks in the order of their verdicts, with what each counts.
 var checkUnits = []struct{ check, unit string }{
 	{checkElections, "election"}, {checkMap, "map"}, {checkLogs, "WAL record"}, {checkBranches, "page read"},
-	{checkRetention, "page read"}, {checkChains, "page read"}, {checkService, "commit"}, {checkCopies, "safekeeper"},
+	{checkRetention, "page read"}, {checkChains, "page read"}, {checkCopies, "safekeeper"},
 }
 
 // checker verifies the events of a deployment as they happen.
@@ -47,8 +46,8 @@ type checker struct {
 	lastWritten  map[page.ID]wal.LSN // of the pages that the writer is reading, when it began to
 	logs         map[lake.TimelineID]*observedLog
 	journals     map[string]*journalModel // by safekeeper
-	diskWaits    timing.DiskWaits         // of the safekeepers
-	record       wal.Record               // being routed
+	service      *timing.CallChecker
+	record       wal.Record // being routed
 	mapModel
 }
 
@@ -92,6 +91,7 @@ func newChecker(env *scenario.Env, cfg lake.Config) *checker {
 	for _, each := range checkUnits {
 		c.checks[each.check] = violation.NewFirst(env, each.check, each.unit)
 	}
+	c.service = timing.NewCallChecker(env, c.commitObligation())
 	return c
 }
 
@@ -238,38 +238,4 @@ func (c *checker) cutoffChosen(id lake.TimelineID, cutoff wal.LSN) {
 			c.fail(checkRetention, id, "GC cutoff %v passes a lease on %v granted %v ago for %v", cutoff, lease.lsn, now-lease.at, c.cfg.Lease)
 		}
 	}
-}
-
-// commitWaited bounds a commit's wait while the writer and a quorum of safekeepers have
-// been healthy for a while. It exempts runs with spares, where commits may wait
-// for new members to catch up, and disks whose IOPS limit makes everyone queue.
-func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
-	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
-	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
-	if len(c.cfg.Safekeepers) > c.cfg.Quorum.Members || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
-		return
-	}
-	since := began - 4*c.cfg.Timeout
-	faulty := func(name string) bool { return timing.FaultySince(c.env, name, since) }
-	healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), func(name string) bool {
-		return faulty(name) || c.journals[name] == nil || !c.journals[name].votesSince(since)
-	})
-	if len(healthy) < c.cfg.Quorum.Size || faulty(scenario.WriterName) {
-		return
-	}
-
-	c.checks[checkService].Count(1)
-	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
-	bound += timing.CPUDelay(c.env)
-	if waited <= bound {
-		return
-	}
-
-	onDisks := c.diskWaits.Since(began, c.env.World.Now(), lsn)
-	if waited > bound+onDisks {
-		c.fail(checkService, lake.Main, "the commit of %v took %v, more than %v, although %v were healthy", lsn, waited, bound+onDisks, healthy)
-		return
-	}
-	c.diskWaits.Excuse(onDisks)
-	c.checks[checkService].NoteException(c.diskWaits.DescribeExcused())
 }

@@ -3,6 +3,7 @@ package lake
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/lake"
@@ -13,11 +14,12 @@ import (
 
 // consensusLog is what the safekeepers' messages have shown of one timeline.
 type consensusLog struct {
-	memberships []lake.Membership // oldest first
-	votes       map[uint64][]vote // by term
-	granted     map[uint64]uint64 // by copy: the highest term in any reply before its last
-	flushed     map[flushID]wal.LSN
-	lastCommits map[uint64]position // by generation: the last commit whose quorum is of no later one
+	memberships  []lake.Membership // oldest first
+	membershipAt time.Duration     // when the last one was added
+	votes        map[uint64][]vote // by term
+	granted      map[uint64]uint64 // by copy: the highest term in any reply before its last
+	flushed      map[flushID]wal.LSN
+	lastCommits  map[uint64]position // by generation: the last commit whose quorum is of no later one
 }
 
 type vote struct {
@@ -105,9 +107,6 @@ func (c *checker) safekeeperRequest(node string, f lake.Frame) func(reply []byte
 		c.checkElection(req)
 		return func([]byte) {
 			c.noteFlushed(c.journals[node].replied)
-			if req.Timeline == lake.Main { // on a new connection, every commit waits for this reply
-				c.diskWaits.RecordAcknowledgement(node, 0)
-			}
 		}
 	}
 	if req := new(lake.ReadWALRequest); lake.DecodeAs(f, req) {
@@ -171,9 +170,6 @@ func (c *checker) appended(node string, req *lake.AppendRequest) {
 			node, req.Term, req.Generation, s.Term, s.Generation, s.LeaderTerm)
 	}
 	c.noteFlushed(s)
-	if req.Timeline == lake.Main && len(req.Records) > 0 {
-		c.diskWaits.RecordAcknowledgement(node, req.From)
-	}
 }
 
 func (c *checker) noteFlushed(s config.SafekeeperState) {

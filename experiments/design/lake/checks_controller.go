@@ -65,7 +65,7 @@ func (c *checker) noteMemberships(m *lake.ClusterMap) {
 	for _, t := range m.Timelines {
 		l := c.log(t.ID)
 		if n := len(l.memberships); n == 0 || !sameMembership(l.memberships[n-1], t.Membership) {
-			l.memberships = append(l.memberships, t.Membership)
+			l.memberships, l.membershipAt = append(l.memberships, t.Membership), c.env.World.Now()
 		}
 	}
 }

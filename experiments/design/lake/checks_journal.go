@@ -80,13 +80,6 @@ func (j *journalModel) apply(r lake.JournalRecord, f *watch.File) {
 	}
 }
 
-// votesSince reports whether the safekeeper has counted in every quorum of the main timeline since a time.
-// One that has lost its journal does not, until a change of the membership has ended.
-func (j *journalModel) votesSince(since time.Duration) bool {
-	cp := j.current[lake.Main]
-	return cp != nil && cp.isMember && cp.joinedAt <= max(0, since)
-}
-
 func (cp *syncedCopy) advance(to position) {
 	if cp.log.before(to) {
 		cp.log = to

@@ -100,5 +100,5 @@ func (c *checker) finish() []checkers.Verdict {
 			verdicts = append(verdicts, c.checks[each.check].Verdict())
 		}
 	}
-	return verdicts
+	return append(verdicts, c.service.Verdict())
 }

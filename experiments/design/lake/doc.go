@@ -16,7 +16,7 @@
 //
 // If lake.quorum is no majority, a run ends as soon as committed WAL is lost, and breaks durable.
 //
-// The check service is skipped with spare nodes or IOPS-limited disks. It never judges page
+// The check service times commits, except while a spare joins. It never judges page
 // reads, because no other pageserver can answer for a shard.
 //
 // # Measured runs

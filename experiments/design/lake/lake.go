@@ -155,13 +155,7 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	}
 	t.DoesWithout(append([]string{replicaName}, branchHosts...)...)
 
-	if d.cfg.Objects.Latency.Max > 0 {
-		t.Slowdown = scenario.S3Slowdown
-		if d.cfg.CacheBytes < 4*int64(d.cfg.LayerFileBytes) { // each page read then downloads several layers
-			t.Slowdown *= 10
-		}
-	}
-	t.Slowdown = max(1, t.Slowdown) + int((4*d.cfg.Timeout+d.cfg.Offline)/time.Second) // retries, and the replacement of a node
+	t.Timers = 4*d.cfg.Timeout + d.cfg.Offline // retries, and the replacement of a node
 	if env.Mode == scenario.Measured && d.probeEvery > 0 {
 		d.prober = &prober{metrics: env.Metrics, every: d.probeEvery}
 		t.Nodes = append(t.Nodes, env.ComputeNode("probe", "a", d.bootProber))
@@ -213,7 +207,7 @@ func (d *deployment) bootStore(m host.Machine) {
 		r := m.Rand("lake.store-errors", 0)
 		m = flakyMachine{m, func() bool { return !d.env.Quiet() && r.Chance(d.storeErrors, 100) }}
 	}
-	objects.Run(d.check.watchStore(d.env.Server(m)), d.cfg.Objects)
+	objects.Run(timing.ObjectStore(d.env, d.check.watchStore(d.env.Server(m))), d.cfg.Objects)
 }
 
 // mainWriter has the optional methods that the runner calls. They drop errors,
@@ -235,19 +229,15 @@ func (w mainWriter) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) er
 }
 
 func (w mainWriter) WaitDurable(lsn wal.LSN) error {
-	if w.check == nil {
-		return w.Writer.WaitDurable(lsn)
+	if c := w.check; c != nil && !c.env.ClientsDone() {
+		defer c.service.End(c.service.Begin(timing.Call{Caller: scenario.WriterName, What: "commit of", Object: lsn, NeedsWAL: true}))
 	}
-	began := w.check.env.World.Now()
-	err := w.Writer.WaitDurable(lsn)
-	w.check.commitWaited(lsn, began)
-	return err
+	return w.Writer.WaitDurable(lsn)
 }
 
 func (d *deployment) bootWriter(m host.Machine) {
 	if d.check != nil {
-		d.check.diskWaits.Watch(d.env, d.cfg.Safekeepers)
-		d.env.World.OnSync(d.check.diskWaits.RecordSync)
+		d.check.service.Watch(m.Name())
 	}
 
 	cfg := d.cfg

@@ -7,7 +7,6 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
-	"tornpage/engine/page"
 	"tornpage/engine/volume/lazy"
 	"tornpage/experiments/design/internal/diskcheck"
 	"tornpage/experiments/design/internal/timing"
@@ -60,16 +59,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
 	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts}
 	t.Guarantees = protection.Guarantees(env)
-	if in.objects.Latency.Max > 0 {
-		t.Slowdown = scenario.S3Slowdown
-	}
-	t.Slowdown = max(1, t.Slowdown) + int(in.stopped/time.Second)
-	if in.instanceIOPS > 0 { // the usual time limits are enough for a gp3 volume
-		t.Slowdown += int(3000 / in.instanceIOPS)
-	}
-	if in.instanceThroughput > 0 {
-		t.Slowdown += int(3000 * page.Size / in.instanceThroughput)
-	}
+	t.Timers = in.stopped
 	if env.Mode == scenario.Checked {
 		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map", "chunk"))
 		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced
@@ -81,7 +71,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 }
 
 func (in *instance) bootStore(m host.Machine) {
-	objects.Run(scenario.OnMark(in.env.Server(m), in.countTransfer), in.objects)
+	objects.Run(timing.ObjectStore(in.env, scenario.OnMark(in.env.Server(m), in.countTransfer)), in.objects)
 }
 
 // countTransfer reports the chunks that a starting writer uploads or loads as work. That takes longer with more data.

@@ -40,7 +40,7 @@ func addFailover(env *scenario.Env, t *scenario.Topology, cfg volume.Config, che
 	t.ExpectedExits = append(t.ExpectedExits, volume.ErrTakenOver)
 
 	t.Availability = faults.Availability{{Servers: slices.Concat(zoneA.servers(), zoneB.servers()),
-		Of: zoneOutage, Holds: p.hasCurrentZone, Repair: cfg.Degrade}}
+		Of: zoneOutage, Holds: p.hasCurrentZone, While: "the other zone is current", Repair: cfg.Degrade}}
 	p.members.AddTo(t)
 }
 

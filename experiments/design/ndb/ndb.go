@@ -69,12 +69,13 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	}
 
 	t.Availability = faults.Availability{
-		{Servers: d.cfg.DataNodes, Of: faults.Stopped | faults.Paused, Holds: d.survives},
+		{Servers: d.cfg.DataNodes, Of: faults.Stopped | faults.Paused, Holds: d.survives,
+			While: "all but one are running members, and that one has a replica and leaves a majority or an arbitrator"},
 		{Servers: d.cfg.SQLNodes, Of: faults.Stopped, AtOnce: len(d.cfg.SQLNodes) - 1},
 	}
 
 	// Recovery waits for missed heartbeats, the arbitrator, locks and a global checkpoint.
-	t.Slowdown = 1 + int((5*d.cfg.Heartbeat+d.cfg.ArbitrationTimeout+d.cfg.LockTimeout+d.cfg.GCPInterval)/time.Second)
+	t.Timers = 5*d.cfg.Heartbeat + d.cfg.ArbitrationTimeout + d.cfg.LockTimeout + d.cfg.GCPInterval
 
 	if env.Mode != scenario.Served {
 		o := newObserver(env, &d.cfg)

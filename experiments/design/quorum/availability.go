@@ -12,7 +12,7 @@ const faulty = faults.AnyImpairment &^ faults.SlowDisk
 // availability declares the lasting faults of the storage nodes, and of what repairs them, that the volume serves through.
 func (v *volume) availability() faults.Availability {
 	cfg := &v.settings.quorum
-	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faulty, Holds: v.hasQuorums}}
+	declared := faults.Availability{{Servers: cfg.Node.Nodes, Of: faulty, Holds: v.hasQuorums, While: "a write and a read quorum are healthy"}}
 	if cfg.Rebuild == 0 {
 		return declared
 	}
@@ -20,7 +20,8 @@ func (v *volume) availability() faults.Availability {
 	// The first attempts may fail, on a bad spare or a slow register, and each is followed by a longer pause.
 	repair := time.Second + 8*cfg.Rebuild
 	return append(faults.Availability{
-		{Servers: cfg.Node.Nodes, Of: faults.Stopped | faults.Paused | faults.HungDisk, Holds: v.canRebuild, Repair: repair},
+		{Servers: cfg.Node.Nodes, Of: faults.Stopped | faults.Paused | faults.HungDisk, Holds: v.canRebuild, Repair: repair,
+			While: "each group keeps a read quorum, and has enough spares"},
 		{Servers: storageMonitors, Of: faults.Stopped | faults.Paused, AtOnce: len(storageMonitors) - 1},
 		{Servers: []string{metadataName}, Of: faults.LateSyncs, AtOnce: 1, Repair: 4 * time.Second},
 	}, declared...)

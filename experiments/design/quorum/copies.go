@@ -74,7 +74,7 @@ func (v *volume) verdicts() (all []checkers.Verdict) {
 		all = append(all, v.protocol.verdicts()...)
 	}
 	if v.service != nil {
-		all = append(all, v.service.verdict(v.env.Settings.Disk.Profile))
+		all = append(all, v.service.Verdict())
 	}
 	return all
 }

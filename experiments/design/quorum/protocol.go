@@ -13,7 +13,6 @@ import (
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
-	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 )
@@ -23,17 +22,16 @@ import (
 // violation shows without the further failures that would turn it into data loss.
 type protocolChecker struct {
 	*violation.First
-	segments  *violation.First // the check of storage nodes
-	env       *scenario.Env
-	cfg       *quorum.Config
-	quorums   *quorums
-	numbers   map[host.Addr]member.Node
-	nodes     []*nodeChecker
-	volume    *volumeModel
-	backup    *backupChecker    // nil without a backup
-	register  *registerModel    // nil without a storage monitor
-	diskWaits *timing.DiskWaits // of the check "service"; may be nil
-	newest    *checkedWriter    // of those that have been acknowledged, the one with the highest epoch
+	segments *violation.First // the check of storage nodes
+	env      *scenario.Env
+	cfg      *quorum.Config
+	quorums  *quorums
+	numbers  map[host.Addr]member.Node
+	nodes    []*nodeChecker
+	volume   *volumeModel
+	backup   *backupChecker // nil without a backup
+	register *registerModel // nil without a storage monitor
+	newest   *checkedWriter // of those that have been acknowledged, the one with the highest epoch
 
 	groupZero [][]byte // every membership of group 0
 	changes   int      // of memberships, in all groups

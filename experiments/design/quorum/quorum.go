@@ -85,7 +85,6 @@ func newVolume(env *scenario.Env, s *settings) *volume {
 
 	s.quorum.Observe, s.quorum.Node.Observe, s.quorum.Node.NewPolicies = v.observeWriter, v.observeNode, env.NewPolicies
 	if v.service != nil {
-		v.protocol.diskWaits = &v.service.diskWaits
 		env.StorageWrappers = append(env.StorageWrappers, v.service.storage)
 	}
 	return v

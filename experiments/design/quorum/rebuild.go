@@ -57,7 +57,7 @@ func (v *volume) addStorageMonitors(t *scenario.Topology) {
 	}
 
 	if wait := min(cfg.Rebuild, longestAwaitedRebuild); v.hasOutageOf(wait) {
-		t.Slowdown = 1 + int(wait/time.Second)
+		t.Timers += wait
 
 		// The run restarts everything at its horizon. Nodes that a plan never restarts must stay down until after their repair.
 		if _, ends := env.Plan.QuietAt(); !ends && env.Mode == scenario.Checked && !env.Values.GivenParam("horizon") {

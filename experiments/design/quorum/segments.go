@@ -28,8 +28,7 @@ type promise struct{ epoch, owner uint64 }
 
 // segmentModel is what a node has said and synced about one group.
 type segmentModel struct {
-	acked         wal.LSN // the highest acknowledged entry that no later history has annulled; it outlives the disk
-	lastAck       ackState
+	acked         wal.LSN     // the highest acknowledged entry that no later history has annulled; it outlives the disk
 	firstAckEpoch uint64      // of the writer to which it first acknowledged WAL; 0: none
 	filledIn      uint64      // the last epoch in which it acknowledged with a vote and with its pages
 	history       []wire.Span // the last that the node has accepted
@@ -341,7 +340,6 @@ func (n *nodeChecker) checkAck(ack *wire.Message) {
 		n.fail("acknowledged epoch %d, membership %d and %d groups for group %d, but has synced only epoch %d, membership %d and %d groups",
 			ack.Epoch, ack.Member, ack.Groups, ack.Group, state.epoch, state.members.Epoch, state.groups)
 	}
-	n.recordForService(s, ack)
 	if ack.Status == wire.OK {
 		s.filledIn = max(s.filledIn, ack.Epoch)
 	}

@@ -120,7 +120,8 @@ func (p *pair) mayPromote() bool {
 func (p *pair) availability() (declared faults.Availability) {
 	if p.cfg.Synchronous == 0 {
 		sparesWriter := func(impaired faults.Impaired) bool { return impaired[p.writer]&^faults.SlowDisk == 0 }
-		declared = append(declared, faults.Tolerance{Servers: servers(), Of: faults.AnyImpairment, Holds: sparesWriter})
+		declared = append(declared, faults.Tolerance{Servers: servers(), Of: faults.AnyImpairment, Holds: sparesWriter,
+			While: "the writer is healthy"})
 	}
 
 	if p.second.promote && !p.cfg.Apply { // with remote_apply, the survivor would wait for a standby
@@ -128,7 +129,8 @@ func (p *pair) availability() (declared faults.Availability) {
 			standby := peerOf(p.writer)
 			return impaired[standby]&^faults.SlowDisk == 0 && (p.env.World == nil || p.env.World.Up(standby) && p.canTakeOver(standby))
 		}
-		declared = append(declared, faults.Tolerance{Servers: servers(), Of: faults.Stopped, Holds: hasSuccessor})
+		declared = append(declared, faults.Tolerance{Servers: servers(), Of: faults.Stopped, Holds: hasSuccessor,
+			While: "the standby is healthy and can take over"})
 	}
 	return declared
 }

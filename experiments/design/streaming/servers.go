@@ -9,7 +9,6 @@ import (
 	"tornpage/engine/standby"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
-	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )
 
@@ -123,15 +122,4 @@ func (p *pair) warmPageCache(server string) {
 		f.Warm()
 		f.Close()
 	}
-}
-
-// slowdown allows more time to catch up if a server uses direct I/O. Replay is a single task, and
-// with a hunt's pool of two pages it then waits for the device twice for nearly every record.
-func slowdown(nodes []scenario.Node) int {
-	for _, n := range nodes {
-		if slices.ContainsFunc(n.Disks, func(d sim.Disk) bool { return d.Config.Direct }) {
-			return 3
-		}
-	}
-	return 0
 }

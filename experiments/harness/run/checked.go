@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/clock"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -14,27 +15,32 @@ import (
 type Checked struct {
 	*Run
 	Subject   Subject
-	Allowance Allowance
-	Patience  time.Duration // how long after the faults a client may take to commit
-	Slowdown  int           // multiplies all time limits
+	Inspector Inspector     // optional
+	Budget    time.Duration // how long after the faults a client may take to commit
+	Timers    time.Duration // is added to every budget
 	NoBackoff bool          // the system slows its own crash loops down
 	IsDamaged func() bool   // optional: a check has failed on damaged data, which waiting will not repair
 	// Availability optionally declares the lasting faults that the system serves through. It needs AdaptLoad.
 	Availability faults.Availability
 
-	Deadline     time.Duration // until when the run waits for its clients after the faults
-	PoweredOff   bool          // the final crash has happened
-	FinalCrashAt time.Duration
-	Abandoned    error  // the crash loop for which the clients were stopped early
-	Unfinished   string // why the clients had not finished before the final crash
-	ClientStall  *Stall // taken before the final crash, if the clients did not finish
+	Clock              *clock.Clock // against which budgets count; without an Inspector it excuses nothing
+	CommitsBeforeQuiet int          // of the server
+	PoweredOff         bool         // the final crash has happened
+	FinalCrashAt       time.Duration
+	Abandoned          error  // the crash loop for which the clients were stopped early
+	Unfinished         string // why the clients had not finished before the final crash
+	ClientStall        *Stall // taken before the final crash, if the clients did not finish
 
 	plannedEnd  bool       // the plan fixes when its faults end
+	isPostponed bool       // a late step has moved QuietAt during the wait for the clients
 	load        *loadState // nil unless AdaptLoad was called
 	exitVerdict checkers.Verdict
 	refusedPage bool          // a server has exited at a damaged page after the faults
 	failedStart bool          // a server keeps exiting after the final crash
-	auditLimit  time.Duration // for each step of the final audit
+	auditLimit  time.Duration // for the last step of the final audit
+	clientLimit time.Duration // for the last wait for the clients
+	slowness    *clock.Clock  // excuses only the work of unusually slow hardware
+	queue       commitStreak
 }
 
 // Subject has the checks of the system in a Checked run.
@@ -55,7 +61,9 @@ type Subject interface {
 
 // NewChecked makes x a checked run of a subject.
 func NewChecked(x *Run, s Subject) *Checked {
-	c := &Checked{Run: x, Subject: s, Allowance: noAllowance{}, Patience: QuietTail, Slowdown: 1}
+	c := &Checked{Run: x, Subject: s, Budget: QuietTail}
+	now := func() time.Duration { return x.World.Now() }
+	c.Clock, c.slowness = clock.New(now), clock.New(now)
 	c.exitVerdict = checkers.Verdict{Check: "exits", Result: checkers.Holds}
 	x.service = &serviceChecker{x: c}
 	c.EndFaultsWith(x.Plan)
@@ -75,24 +83,16 @@ func (x *Checked) EndFaultsWith(p faults.Plan) {
 	}
 }
 
-// Limit adapts a time limit to the speed of the system.
-func (x *Checked) Limit(d time.Duration) time.Duration { return d * time.Duration(x.Slowdown) }
-
-// StallLimit is how long the run waits for clients or an audit that get nothing done. On damaged data they
-// may retry for ever, so the run then waits only as long as the check "progress" allows.
-func (x *Checked) StallLimit(usual time.Duration) time.Duration {
-	if x.refusedPage || x.IsDamaged != nil && x.IsDamaged() {
-		return min(usual, x.ProgressBound())
-	}
-	return usual
-}
-
 // Attach implements Procedure.
 func (x *Checked) Attach() ([]faults.Step, error) {
 	x.Recorder.OnExit = x.checkExit
 	x.scheduleFork()
 	x.World.OnEvent(overrunPoll, (&overrunWatch{x: x}).poll)
+	if x.Inspector != nil {
+		x.World.OnWork(x.noteWork)
+	}
 	if x.load != nil {
+		x.onStep = x.postponeQuiet
 		x.clientState = x.describeClients
 		for _, c := range x.Clients {
 			c.all.run = x
@@ -117,11 +117,11 @@ func (x *Checked) Drive() sim.Why {
 	if !x.plannedEnd && !x.inj.Quiet() {
 		x.record.ReachesHorizon()
 	}
-	x.Revive()
-	x.QuietAt, x.exitsBeforeQuiet = x.calmAt(), len(x.Recorder.History.Exits)
-	x.resetBackoff(x.QuietAt + x.ProgressBound())
-	why = x.awaitClients()
-	x.backoff = nil
+	for why = x.awaitClients(); why == sim.TimeUp && x.isPostponed; {
+		if why = x.runToHorizon(); why == sim.TimeUp {
+			why = x.awaitClients()
+		}
+	}
 
 	finished := x.running == 0
 	if !finished && (x.givesUp() || x.stuckInCrashLoop()) {
@@ -133,38 +133,6 @@ func (x *Checked) Drive() sim.Why {
 	}
 	return why
 }
-
-// awaitClients runs the world after the faults, for as long as the clients get work done.
-func (x *Checked) awaitClients() sim.Why {
-	x.Allowance.FaultsEnded()
-	remaining, lastProgress := x.RemainingWork(), x.QuietAt
-	limit := x.Limit(LoadBound)
-	x.Deadline = x.QuietAt + limit
-
-	why := sim.TimeUp
-	for x.running > 0 && why == sim.TimeUp && x.World.Now() < x.Deadline && !x.givesUp() {
-		why = x.World.Run(min(x.World.Now()+50*time.Millisecond, x.Deadline))
-		x.Revive()
-		x.Allowance.PollClients()
-		if shorter := x.StallLimit(limit); shorter < limit {
-			limit, x.Deadline = shorter, min(x.Deadline, x.World.Now()+shorter)
-		}
-		if x.World.Now() < x.Deadline || x.stuckInCrashLoop() {
-			continue
-		}
-
-		if left := x.RemainingWork(); left < remaining {
-			remaining, lastProgress = left, x.Deadline
-			x.Deadline += limit + x.Settings.Think
-		} else if x.Allowance.StillBusy(lastProgress) {
-			x.Deadline += limit
-		}
-	}
-	return why
-}
-
-// RemainingWork counts the clients' remaining operations, and the commits that they still owe after the faults.
-func (x *Checked) RemainingWork() int { return x.remainingOps() + x.Allowance.OwedCommits() }
 
 // runFaults runs until the faults end: at the planned time, or earlier if a mark
 // or an event triggers a quiet step.
@@ -186,22 +154,31 @@ func (x *Checked) runFaults() sim.Why {
 // Final implements Procedure.
 func (x *Checked) Final() sim.Why {
 	// The crash can free a stuck client, which then finishes during the audit.
-	x.Unfinished = x.Allowance.DescribeUnfinished()
+	x.Unfinished = x.describeUnfinished()
 	if x.remainingOps() > 0 || x.Unfinished != "" {
-		stall := x.Allowance.DiagnoseStall()
+		stall := x.diagnoseStall()
 		stall.At = x.World.Now()
 		x.ClientStall = &stall
 	}
 
 	x.PoweredOff, x.FinalCrashAt = true, x.World.Now()
-	x.auditLimit = x.Allowance.BeginAudit()
-	x.resetBackoff(x.FinalCrashAt + x.auditLimit)
-	limit := func() time.Duration { return x.StallLimit(x.auditLimit) }
+	budget := AuditTimeout
+	if x.Inspector != nil {
+		budget = x.Inspector.BeginAudit()
+	}
+
+	x.resetBackoff(x.FinalCrashAt + budget + x.Timers)
+	limit := func(lastStep time.Duration) time.Duration {
+		x.auditLimit = x.StallLimit(lastStep, budget)
+		return x.auditLimit
+	}
 	why, storageDown := x.PowerCycle(limit, func() bool {
-		x.Allowance.PollAudit()
+		if x.Inspector != nil {
+			x.Inspector.Poll()
+		}
 		return x.givesUp()
 	})
-	x.backoff, x.auditLimit = nil, limit()
+	x.backoff = nil
 
 	if x.Audited && storageDown {
 		x.awaitStorageStarts()
@@ -221,7 +198,11 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 		return
 	}
 
-	progress := x.Allowance.Qualify(r, x.progress(why)).WithCount(x.committedAfterFaults(), "operation")
+	progress := x.progress(why)
+	if x.Inspector != nil {
+		progress = x.noteSlowness(r, x.Inspector.Qualify(r, progress))
+	}
+	progress = progress.WithCount(x.committedAfterFaults(), "operation")
 	if progress.Result == checkers.Broken {
 		r.Stall = x.stallOf(progress)
 	}

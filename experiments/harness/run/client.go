@@ -1,7 +1,6 @@
 package run
 
 import (
-	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -21,10 +20,8 @@ type Client struct {
 	Done       int // operations so far
 	AfterQuiet int // operations committed since the faults ended
 	Finished   bool
-	// MinTimeout is the least that Backoff returns. The runner raises it when commits are slow after the faults.
-	MinTimeout time.Duration
 
-	expectedAborts []time.Duration // the times of NoteExpectedAbort
+	probeTimeout time.Duration // see ProbeTimeout
 
 	triedAt  time.Duration // when the client last tried to begin an operation
 	retrying bool          // it has found its server unreachable, and done nothing since
@@ -126,21 +123,11 @@ func (c *Client) Count(committed bool) {
 }
 
 // NoteExpectedAbort records that the current operation aborts as it can on a healthy server: on purpose, in a conflict,
-// or because the client stopped waiting. Call it just before Recorder.End. The check "progress" takes any other abort for a refusal.
+// or because the client stopped waiting. Call it just before Recorder.End. Reports take any other abort for a refusal.
 func (c *Client) NoteExpectedAbort() {
 	if c.all != nil && c.all.Recorder != nil {
 		c.all.Recorder.Narrative.ExpectedAbort(c.Worker)
 	}
-
-	// Only the aborts before the first commit after the faults matter. Sessions without a share have no Clients.
-	if c.all != nil && c.all.Mode == setting.Checked && c.all.Quiet() && c.AfterQuiet == 0 {
-		c.expectedAborts = append(c.expectedAborts, c.all.Recorder.Now())
-	}
-}
-
-// IsExpectedAbort reports whether NoteExpectedAbort was called for one of the client's first operations after the faults.
-func (c *Client) IsExpectedAbort(op checkers.Op) bool {
-	return slices.ContainsFunc(c.expectedAborts, func(at time.Duration) bool { return op.Start < at && at <= op.End })
 }
 
 // ClientsPerBound is the number of clients for which the base bound of the check "progress" is enough.
@@ -156,8 +143,15 @@ func (c *Client) Backoff(timeout time.Duration) time.Duration {
 	if c.failed && c.all.Settings.Clients > ClientsPerBound {
 		timeout = 2 * timeout * time.Duration(c.all.Settings.Clients) / ClientsPerBound
 	}
-	return max(timeout, c.MinTimeout)
+	return max(timeout, c.probeTimeout)
 }
+
+// ProbeTimeout is the least that Backoff returns. It grows while the client waits for a commit that the database owes.
+// If every transaction outlasted the timeout, a healthy server would commit nothing and look stuck.
+func (c *Client) ProbeTimeout() time.Duration { return c.probeTimeout }
+
+// noteWait raises the ProbeTimeout, but slowly: a request to a dead server must leave time for another.
+func (c *Client) noteWait(waited time.Duration) { c.probeTimeout = max(c.probeTimeout, waited/8) }
 
 // Finish tells the runner that the client is done. Next calls it.
 func (c *Client) Finish() {

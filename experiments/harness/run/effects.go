@@ -42,6 +42,9 @@ func (x *Run) Inject(p faults.Plan) error {
 	inj.OnStart = func(step int) {
 		c.start(step)
 		x.FaultsChangedAt = x.World.Now()
+		if x.onStep != nil {
+			x.onStep(p.Steps[step])
+		}
 		if x.clientState != nil {
 			c.clients[step] = x.clientState()
 		}

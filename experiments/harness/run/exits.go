@@ -77,11 +77,10 @@ func (x *Checked) stuckInCrashLoop() bool {
 	}
 
 	replaceable := slices.Contains(x.System.Instances, first.Host)
-	lately := x.World.Now() - x.Limit(LoadBound)
 	for _, op := range slices.Backward(x.Recorder.History.Ops) {
 		inLoop := op.Call > first.Event && (op.Host == first.Host || replaceable)
-		if inLoop && op.Outcome == checkers.Committed && op.End >= lately {
-			return false
+		if inLoop && op.Outcome == checkers.Committed {
+			return x.World.Now() > op.End+x.Limit(op.End, LoadBound)
 		}
 	}
 	return true

@@ -53,6 +53,19 @@ func (x *Checked) runToHorizon() sim.Why {
 	}
 }
 
+// postponeQuiet keeps the clients working through a fault that a mark triggers after the horizon, and lets the budgets begin at its end.
+func (x *Checked) postponeQuiet(step faults.Step) {
+	followsPlan := x.load.MaxOps > 0 && !x.plannedEnd && x.running > 0
+	if !followsPlan || !x.Quiet() || step.For == 0 || !faults.Disturbs(step.Action) {
+		return
+	}
+
+	x.QuietAt, x.isPostponed = x.World.Now()+step.For, true
+	for _, c := range x.Clients {
+		c.AfterQuiet, c.calm = 0, false
+	}
+}
+
 // lateFaults names the steps whose faults may have used up a check's time after the horizon.
 func (x *Checked) lateFaults() (endless, temporary []string) {
 	// The audit has its own time limit, so a fault that ended before it does not explain its failure.

@@ -55,9 +55,10 @@ func (w *overrunWatch) limit() uint64 {
 
 	x := w.x
 	servers := len(slices.DeleteFunc(slices.Clone(x.World.Processes()), func(p string) bool { return !IsServer(p) }))
-	outage := perServer + perServerSecond*uint64(x.QuietAt/time.Second)
+	length := x.QuietAt + x.Timers + x.slowness.Excused(0, x.World.Now())
+	outage := perServer + perServerSecond*uint64(length/time.Second)
 	scan := perKey*uint64(x.Settings.Keys) + setups*w.setupEvents
-	return uint64(x.Slowdown) * (uint64(max(servers, 1))*outage + scan)
+	return uint64(max(servers, 1))*outage + scan
 }
 
 // overrunVerdict is the verdict of a run that was stopped at a limit of events.

@@ -14,52 +14,12 @@ import (
 // more, for progress.
 const QuietTail = 2 * time.Second
 
-// Allowance tells a slow system from a stuck one, for the check "progress". That takes a view of
-// the servers' inner work. Without one, the time limits are binding.
-type Allowance interface {
-	// FaultsEnded begins the wait for the clients. PollClients is then called every 50 ms,
-	// and may change their timeouts and Checked.Deadline.
-	FaultsEnded()
-	PollClients()
-	// OwedCommits counts work of the clients beyond the plan's operations.
-	OwedCommits() int
-	// StillBusy reports whether clients that have got nothing done since lastProgress deserve more time.
-	StillBusy(lastProgress time.Duration) bool
-	// DescribeUnfinished says what the clients are still waiting for, or returns "".
-	DescribeUnfinished() string
-	// DiagnoseStall inspects the servers while the clients or the audit are stuck.
-	DiagnoseStall() Stall
-
-	// BeginAudit returns the time limit for each step of the audit. PollAudit is then called every 50 ms.
-	BeginAudit() time.Duration
-	PollAudit()
-
-	// Excuse reports whether a client missed its time limit only because it queued behind others.
-	// If not, the text may say why.
-	Excuse(*Client, checkers.Expectation) (text string, excused bool)
-	// Qualify may correct the verdict of "progress", or add a warning to it.
-	Qualify(*Result, checkers.Verdict) checkers.Verdict
-}
-
-type noAllowance struct{}
-
-func (noAllowance) FaultsEnded()                                           {}
-func (noAllowance) PollClients()                                           {}
-func (noAllowance) OwedCommits() int                                       { return 0 }
-func (noAllowance) StillBusy(time.Duration) bool                           { return false }
-func (noAllowance) DescribeUnfinished() string                             { return "" }
-func (noAllowance) DiagnoseStall() Stall                                   { return Stall{} }
-func (noAllowance) BeginAudit() time.Duration                              { return AuditTimeout }
-func (noAllowance) PollAudit()                                             {}
-func (noAllowance) Excuse(*Client, checkers.Expectation) (string, bool)    { return "", false }
-func (noAllowance) Qualify(_ *Result, v checkers.Verdict) checkers.Verdict { return v }
-
 // progress holds the run to what the scenario owes inside its budget.
 func (x *Checked) progress(why sim.Why) checkers.Verdict {
 	v := checkers.Progress(&x.Recorder.History, checkers.Expectation{})
 	for _, c := range x.Clients {
 		if (!c.Finished || c.AfterQuiet > 0) && v.Result != checkers.Broken {
-			v = checkers.Worst([]checkers.Verdict{v, x.ClientProgress(c)})
+			v = checkers.Worst([]checkers.Verdict{v, x.clientProgress(c)})
 		}
 	}
 	if v.Result == checkers.Undecided && (!x.Audited && x.CrashLoop() != nil || x.Abandoned != nil) { // the run was ended before the clients' time limit
@@ -81,7 +41,7 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 		v.Result, v.What = checkers.Broken, "a server does not start after the final power cut"
 	}
 	if n := x.remainingOps(); v.Green() && n > 0 {
-		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.plannedOps(), x.StallLimit(x.Limit(LoadBound)))
+		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.plannedOps(), x.clientLimit)
 		if x.Abandoned != nil {
 			v.What = fmt.Sprintf("%d of %d operations did not run: %v", n, x.plannedOps(), x.Abandoned)
 		}
@@ -99,33 +59,79 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 	return v
 }
 
-// ClientProgress checks that a client commits within the bound. Lock queues grow with the
-// number of clients, so the bound does too, but only for a client that commits in the end,
-// and only if some other client commits within the base bound.
-func (x *Checked) ClientProgress(c *Client) checkers.Verdict {
-	e := checkers.Expectation{From: x.QuietAt, Bound: x.ProgressBound(), End: x.World.Now(), Workers: []int{c.Worker}}
+// clientProgress checks that a client commits within its budget. One that commits in the end may also have queued behind others.
+func (x *Checked) clientProgress(c *Client) checkers.Verdict {
+	e := checkers.Expectation{From: x.QuietAt, Bound: x.Clock.FinalLimit(x.QuietAt, x.ProgressBound()), End: x.World.Now(), Workers: []int{c.Worker}}
 	v := checkers.Progress(&x.Recorder.History, e)
 	if v.Result != checkers.Broken || c.AfterQuiet == 0 {
 		return v
 	}
-	othersCommitted := x.AnyClientCommitted(e.From, e.From+e.Bound)
-	e.Bound = max(e.Bound, e.Bound*time.Duration(len(x.Clients))/ClientsPerBound)
-	if longer := checkers.Progress(&x.Recorder.History, e); othersCommitted && longer.Green() {
-		return longer
-	}
 
-	text, excused := x.Allowance.Excuse(c, e)
-	if excused {
-		return checkers.Verdict{Check: v.Check, Result: checkers.Holds}
+	if x.Inspector != nil {
+		e.Bound = x.queue.lastCommit - x.QuietAt + x.Clock.FinalLimit(x.queue.lastCommit, x.ProgressBound())
+	} else if x.AnyClientCommitted(e.From, e.From+e.Bound) { // the servers' commits are not visible, so only the length of the queue is known
+		e.Bound = max(e.Bound, e.Bound*time.Duration(len(x.Clients))/ClientsPerBound)
 	}
-	if text != "" {
-		v.Details = append(v.Details, text)
+	if longer := checkers.Progress(&x.Recorder.History, e); longer.Green() {
+		return longer
 	}
 	return v
 }
 
-// ProgressBound is how long after the faults a client may take to commit.
-func (x *Checked) ProgressBound() time.Duration { return x.Limit(x.Patience) + x.Subject.InitTime() }
+// noteSlowness adds to a verdict of "progress" why the slowest client was allowed to exceed its budget.
+// It leaves the verdict undecided if slow settings may be all that kept the run from finishing within its limit of events.
+func (x *Checked) noteSlowness(r *Result, v checkers.Verdict) checkers.Verdict {
+	if !v.Green() {
+		// Idle servers keep their timers running, so a long simulated time alone uses up events.
+		isSlow := x.Timers > 0 || x.slowness.Excused(0, x.World.Now()) > x.World.Now()/10
+		if r.Why != sim.TooMany || !isSlow || x.CrashLoop() != nil || x.isOverdue() || x.Unfinished != "" {
+			return v
+		}
+
+		r.TooSlow = true
+		return checkers.Verdict{Check: v.Check, Result: checkers.Undecided,
+			What: "the run used up its events before its time limit, so it may be slow or stuck; try fewer clients or faster hardware"}
+	}
+
+	slowest := x.slowestFirstCommit()
+	switch waited := slowest.End - x.QuietAt; {
+	case waited > x.Clock.FinalLimit(x.QuietAt, x.ProgressBound()):
+		r.Overloaded = true
+		v.What = fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept working; "+
+			"lower clients or raise timeout", slowest.Worker, waited.Round(time.Millisecond))
+	case waited > x.ProgressBound() && v.What == "":
+		v.What, v.Evidence.HasException = "except for "+x.Clock.Describe(x.QuietAt, slowest.End), true
+	}
+	return v
+}
+
+// slowestFirstCommit returns the last operation that was its client's first to commit after the faults.
+func (x *Checked) slowestFirstCommit() (slowest checkers.Op) {
+	hasCommitted := map[int]bool{}
+	for _, op := range x.Recorder.History.Ops {
+		if op.Worker == 0 || op.Outcome != checkers.Committed || op.End < x.QuietAt || hasCommitted[op.Worker] {
+			continue
+		}
+		if hasCommitted[op.Worker] = true; op.End > slowest.End {
+			slowest = op
+		}
+	}
+	return slowest
+}
+
+// describeUnfinished says what the clients are still waiting for, or returns "".
+func (x *Checked) describeUnfinished() string {
+	switch {
+	case x.Inspector == nil:
+	case slices.ContainsFunc(x.Clients, (*Client).OwesWrite):
+		return fmt.Sprintf("all writes still fail at the time limit of %v", (x.World.Now() - x.QuietAt).Round(time.Second))
+	case x.remainingWork() > 0 && x.Abandoned != nil:
+		return "the clients did not finish: " + x.Abandoned.Error()
+	case x.remainingWork() > 0:
+		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.clientLimit)
+	}
+	return ""
+}
 
 // AnyClientCommitted reports whether a client's operation committed in a span of time.
 func (x *Checked) AnyClientCommitted(from, to time.Duration) bool {

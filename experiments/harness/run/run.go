@@ -54,6 +54,7 @@ type Run struct {
 	record   *narrative.Record
 
 	clientState func() narrative.Clients // optional; it is asked when a step begins
+	onStep      func(faults.Step)        // optional; likewise
 
 	fork     setting.Fork
 	forkedAt uint64 // the last event before the fork; 0: none has happened
@@ -264,9 +265,9 @@ func (x *Run) Revive() {
 	}
 }
 
-// PowerCycle ends a run: it crashes the servers, restarts them, and gives the audit limit() for each
+// PowerCycle ends a run: it crashes the servers, restarts them, and gives the audit limit(lastStep) for each
 // step. storageDown reports a server with disks that has exited since.
-func (x *Run) PowerCycle(limit func() time.Duration, givesUp func() bool) (why sim.Why, storageDown bool) {
+func (x *Run) PowerCycle(limit func(lastStep time.Duration) time.Duration, givesUp func() bool) (why sim.Why, storageDown bool) {
 	if x.System.WorkloadEnded != nil {
 		x.System.WorkloadEnded()
 	}
@@ -284,8 +285,8 @@ func (x *Run) PowerCycle(limit func() time.Duration, givesUp func() bool) (why s
 	x.exitsBeforeQuiet = len(x.Recorder.History.Exits)
 
 	steps, lastStep := x.System.AuditSteps(), x.World.Now()
-	for why = sim.TimeUp; !x.Audited && why == sim.TimeUp && x.World.Now() < lastStep+limit() && !givesUp(); {
-		why = x.World.Run(min(x.World.Now()+50*time.Millisecond, lastStep+limit()))
+	for why = sim.TimeUp; !x.Audited && why == sim.TimeUp && x.World.Now() < lastStep+limit(lastStep) && !givesUp(); {
+		why = x.World.Run(min(x.World.Now()+50*time.Millisecond, lastStep+limit(lastStep)))
 		if now := x.System.AuditSteps(); now > steps {
 			steps, lastStep = now, x.World.Now()
 		}

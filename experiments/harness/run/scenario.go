@@ -48,7 +48,7 @@ type Demand struct {
 // Plans describes the plans that seeds draw for a scenario.
 type Plans struct {
 	Space     faults.Space
-	Patience  time.Duration // as Checked.Patience
+	Patience  time.Duration // as Checked.Budget
 	RunLength uint64        // about how many events a run has; 0: 10,000
 	HasKeys   bool          // its workload still works with keys=1
 

@@ -19,10 +19,10 @@ type serviceChecker struct {
 	exited  []faults.Action // kills that stand for the processes which have exited, and which nothing restarts
 	writers []string        // the servers that clients have taken for the writer
 
-	period    servicePeriod
-	commits   int // in the periods that were judged
-	stall     *checkers.Verdict
-	isPatient bool // makePatient has been called
+	period  servicePeriod
+	commits int // in the periods that were judged
+	stall   *checkers.Verdict
+	excuse  string // for the latest wait that only the clock has kept within its budget
 
 	onResumed []func() // of the steps that wait for faults.MarkResumed
 }
@@ -55,7 +55,6 @@ type failureStreak struct {
 	lastSuccess time.Duration
 	from        time.Duration
 	attempts    int
-	published   int           // the server's commits before the first of them ended
 	waited      time.Duration // by all of them together
 }
 
@@ -160,19 +159,14 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 	if streak.attempts == 0 || from < streak.from {
 		streak.from = from
 	}
-	published := len(s.x.Recorder.History.Commits)
-	if streak.attempts == 0 {
-		streak.published = published
-	}
 	streak.attempts++
 	streak.waited += max(0, end-from)
 
-	// Clients that have waited for longer are patient enough.
 	length := end - streak.from
-	mayBeSlow := !succeeded && published > streak.published && s.bound()/4 < length && length <= s.bound()/2
-	if mayBeSlow && !s.isPatient {
-		s.makePatient()
-		return
+	if !succeeded {
+		for _, c := range s.x.Clients {
+			c.noteWait(length)
+		}
 	}
 
 	// On an idle database, two conflicts can lie far apart.
@@ -192,8 +186,12 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 
 // judgeStall fails the check for requests that have had no success between two times, unless the faults explain that.
 func (s *serviceChecker) judgeStall(kind requestKind, from, to time.Duration) {
-	p, bound := &s.period, s.bound()+s.waitsForLostServers()
+	p, budget := &s.period, s.bound()+s.waitsForLostServers()
+	bound := s.x.Clock.Limit(from, to, budget)
 	if to-from <= bound {
+		if to-from > budget {
+			s.excuse = "except for " + s.x.Clock.Describe(from, to)
+		}
 		return
 	}
 
@@ -209,6 +207,42 @@ func (s *serviceChecker) judgeStall(kind requestKind, from, to time.Duration) {
 	}
 	s.stall = &checkers.Verdict{Check: "service", Result: checkers.Broken, Evidence: checkers.Evidence{Event: int64(s.x.World.Event())},
 		What: fmt.Sprintf("%s from %v to %v: longer than %v, although %s", what, from.Round(time.Millisecond), to.Round(time.Millisecond), bound, although)}
+}
+
+// waitsForLostServers is how long a client may wait for writers and proxies that no longer answer, while
+// another one would: one timeout for each. Without such another one, patient clients excuse nothing.
+func (s *serviceChecker) waitsForLostServers() time.Duration {
+	x := s.x
+	for _, b := range x.Recorder.History.Boots {
+		if !b.Follower {
+			s.noteWriter(b.Host)
+		}
+	}
+
+	var timeout time.Duration
+	lost := map[string]bool{}
+	for _, c := range x.Clients {
+		timeout = max(timeout, c.Backoff(x.Settings.Timeout))
+		for _, server := range s.writers {
+			silences := func(a faults.Action) bool {
+				return faults.Silences(a, server, c.Name, faults.OnSim{World: x.World}.Under)
+			}
+			if slices.ContainsFunc(s.period.began, silences) {
+				lost[server] = true
+			}
+		}
+	}
+
+	if len(lost) == len(s.writers) {
+		return 0
+	}
+	return time.Duration(len(lost)) * timeout
+}
+
+func (s *serviceChecker) noteWriter(server string) {
+	if server != "" && !slices.Contains(s.writers, server) {
+		s.writers = append(s.writers, server)
+	}
 }
 
 // needsWork reports whether clients must go beyond their share, to show that the database serves. Otherwise it may reach faults.MarkResumed.
@@ -252,6 +286,9 @@ func (s *serviceChecker) addVerdict(r *Result) {
 	}
 
 	v := &r.Verdicts[i]
+	if v.Green() && s.excuse != "" {
+		v.What = s.excuse
+	}
 	if s.stall != nil {
 		*v = s.stall.WithCount(s.commits, v.Evidence.Judged.Unit)
 	} else if v.Vacuous() {

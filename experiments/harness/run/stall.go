@@ -31,13 +31,20 @@ func (s Stall) String() string {
 	return s.Unhealthy
 }
 
+func (x *Checked) diagnoseStall() Stall {
+	if x.Inspector == nil {
+		return Stall{}
+	}
+	return x.Inspector.DiagnoseStall()
+}
+
 // stallOf completes the diagnosis for a failed verdict of the check "progress".
 func (x *Checked) stallOf(v checkers.Verdict) Stall {
 	var s Stall
 	if x.ClientStall != nil {
 		s = *x.ClientStall
 	} else {
-		s = x.Allowance.DiagnoseStall()
+		s = x.diagnoseStall()
 	}
 	if v.Evidence.Worker == 0 {
 		return s
@@ -48,6 +55,6 @@ func (x *Checked) stallOf(v checkers.Verdict) Stall {
 			since = max(since, o.Start)
 		}
 	}
-	s.At = since + x.ProgressBound()
+	s.At = since + x.Clock.FinalLimit(since, x.ProgressBound())
 	return s
 }

@@ -55,7 +55,7 @@ func (c *Spec) Install(x *run.Run) (_ *Workload, err error) {
 	e := &Env{Plan: x.Plan, spec: c}
 	e.Plan.Seed = x.Seed
 	e.Checked = run.NewChecked(x, e)
-	e.Patience = c.patience()
+	e.Budget = c.patience()
 	e.workload = &Workload{env: e, c: c}
 	e.evidence = newEvidence(x)
 	x.System.Processes, x.System.Crash, x.System.Evidence = e.processes, e.crash, e.evidence

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
@@ -169,6 +170,33 @@ func TestSlowMirrorIsNoStall(t *testing.T) {
 		_, plan := parsePlan(t, fmt.Sprintf("scenario mirrored/register\nseed %d\nat 300ms for 8s %s\n", seed, fault))
 		runGreen(t, plan, run.Options{})
 	}
+}
+
+func TestProgressSaysWhatItExcused(t *testing.T) {
+	m := measureText(t, "remote/register ops=40", "config disk.iops=1")
+	require.True(t, m.Green(), "%v", m.Worst())
+	require.Regexp(t, `progress: except for \S+ of waiting for .*disks`, run.Exceptions(m.Checks()))
+}
+
+// The pause begins after the horizon. The clients used to finish during it.
+func TestLateFaultMeetsClients(t *testing.T) {
+	_, plan := parsePlan(t, "scenario mirrored/register\nseed 1\nat 1s for 1500ms zone b down\nafter 1 volume.rejoined for 6s pause vol\n")
+	r := runGreen(t, plan, run.Options{})
+
+	end := r.Effects[1].EndAt
+	require.Greater(t, end, 8*time.Second)
+	require.True(t, slices.ContainsFunc(r.History.Ops, func(op checkers.Op) bool {
+		return op.Kind == checkers.Put && op.Outcome == checkers.Committed && op.Start > end
+	}))
+}
+
+// Commits are slow before and after the writer's outage, which used to hide it.
+func TestOutageWithinASlowdownIsAStall(t *testing.T) {
+	m := measureText(t, "lake/register writes=90", `at 200ms for 1500ms disk sk3-m/data slow=1000x
+at 1s for 50ms kill db
+at 1s for 700ms kill sk1`)
+	stall, _ := m.Statements().Find(narrative.Stall)
+	require.GreaterOrEqual(t, stall.Numbers.Duration("longest"), 50*time.Millisecond)
 }
 
 func TestLostQuorumIsNoStall(t *testing.T) {

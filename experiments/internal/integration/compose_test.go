@@ -188,15 +188,15 @@ func TestOutageIsNotOverload(t *testing.T) {
 	require.Contains(t, checkers.Worst(r.Verdicts).What, "committed nothing")
 }
 
-func TestSlowStorageExtendsTheProgressLimit(t *testing.T) {
-	for slowdown, green := range map[int]bool{0: false, 2: false, 3: true} {
+func TestLongTimersExtendTheProgressLimit(t *testing.T) {
+	for timers, green := range map[time.Duration]bool{0: false, time.Second: false, 2 * time.Second: true} {
 		d := localdesign.Design()
 		d.Build = func(env *scenario.Env) (scenario.Topology, error) {
 			topology := localdesign.Topology(env, func(m host.Machine) {
 				m.Sleep(5 * time.Second)
 				localdesign.Boot(env, m)
 			})
-			topology.Slowdown = slowdown
+			topology.Timers = timers
 			return topology, nil
 		}
 		sc, err := experiments.Compose(d, register.Workload())
@@ -205,7 +205,7 @@ func TestSlowStorageExtendsTheProgressLimit(t *testing.T) {
 		require.NoError(t, err)
 		r, err := sc.Run(plan, run.Options{})
 		require.NoError(t, err)
-		require.Equal(t, green, r.Green(), "slowdown %d: %v", slowdown, r.Verdicts)
+		require.Equal(t, green, r.Green(), "timers of %v: %v", timers, r.Verdicts)
 	}
 }
 

@@ -87,7 +87,7 @@ func TestRollbacksOfIdenticalRunsAreEqual(t *testing.T) {
 func TestServiceSaysWhatItExcused(t *testing.T) {
 	m := measureText(t, "quorum/register clients=16 think=1ms writes=80 timeout=2s", "config disk.sync=20ms")
 	require.True(t, m.Green(), "%v", m.Worst())
-	require.Regexp(t, `service: except for \d+ calls?, which waited \S+ in total`, run.Exceptions(m.Checks()))
+	require.Regexp(t, `service: except for \d+ slow calls?, with up to \S+ of waiting for .*disks`, run.Exceptions(m.Checks()))
 }
 
 // The paused node resumes and completes the quorum while a healthy one is still in a slow sync.

@@ -124,7 +124,8 @@ func TestLateHeartbeatsAreAStall(t *testing.T) {
 	require.NoError(t, err)
 
 	m := measureWithOptions(t, string(text), run.Options{})
-	require.Regexp(t, "keeps? exiting", m.Stall.Unhealthy, "%v", checkers.Worst(m.Verdicts))
+	require.Equal(t, checkers.Broken, resultOfCheck(m, "progress"))
+	require.Regexp(t, `keeps? exiting|instances restarted \d+ times`, m.Stall.Unhealthy, "%v", checkers.Worst(m.Verdicts))
 }
 
 func TestRepeatedFailoverWarns(t *testing.T) {
@@ -280,7 +281,7 @@ func TestPageReadsAreNoProofOfWrites(t *testing.T) {
 		w.At(70*time.Second, func() { w.SetStall("db-m", "wal", false) })
 	})
 	require.Equal(t, checkers.Broken, v.Result, v.What)
-	require.Contains(t, strings.Join(v.Details, "\n"), "not overload")
+	require.Contains(t, v.What, "worker 1 committed nothing")
 }
 
 func TestSleepingScriptIsNoStall(t *testing.T) {

@@ -115,7 +115,7 @@ func (s *Session) dial(m host.Machine) (*db.Conn, error) {
 // AwaitSetup pauses a client whose tables are not ready yet. The pause grows with the client's timeout and
 // with the number of clients, because their polling can leave a slow server no time to create the tables.
 func (s *Session) AwaitSetup(m host.Machine) {
-	pause := s.MinTimeout * time.Duration(min(s.Settings.Clients, 128)) / 512
+	pause := s.ProbeTimeout() * time.Duration(min(s.Settings.Clients, 128)) / 512
 	m.Sleep(max(5*time.Millisecond, pause))
 }
 

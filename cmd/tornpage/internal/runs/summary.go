@@ -239,7 +239,7 @@ func warnings(m *run.Traced) (lines []string) {
 	for _, v := range m.Verdicts {
 		if v.Check == "progress" && v.Vacuous() {
 			lines = append(lines, v.Details...)
-		} else if v.Check == "progress" && v.Green() && v.What != "" {
+		} else if v.Check == "progress" && v.Green() && v.What != "" && !v.Evidence.HasException {
 			lines = append(lines, v.What)
 		}
 	}

@@ -45,8 +45,7 @@ func New(env *scenario.Env, instances ...string) *Cluster {
 // AddTo completes a topology that has the instances and their storage.
 func (c *Cluster) AddTo(t *scenario.Topology) {
 	// A failover waits for the lease of a dead writer, and perhaps for that of a failed successor.
-	failover := 2*c.cfg.Lease + c.cfg.Opening + c.cfg.TTL
-	t.Slowdown = max(1, t.Slowdown) + int(failover/time.Second)
+	t.Timers += 2*c.cfg.Lease + c.cfg.Opening + c.cfg.TTL
 
 	boot := func(m host.Machine) { cluster.RunMonitor(c.checker.observeMonitor(c.env.Server(m)), c.cfg) }
 	zones := []string{"control", "a", "b"}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -28,17 +29,6 @@ func CopyLimit(env *scenario.Env, limit time.Duration) time.Duration {
 	return max(Limit(env, limit), limit*DiskFactor(env))
 }
 
-// CPUDelay returns how long a request may wait for a core, on top of what the bounds allow for the plans that hunts draw.
-func CPUDelay(env *scenario.Env) time.Duration {
-	const drawnClientsPerCore, perClient = 32, 500 * time.Microsecond
-	const drawnStall, stallsPerRequest = 500 * time.Microsecond, 16
-
-	cores := env.Hardware.Millicores
-	queued := max(0, int64(env.Settings.Clients)*sim.WholeCore/cores-drawnClientsPerCore)
-	stall := max(0, env.Settings.Schedule.Stall-drawnStall)
-	return time.Duration(queued)*perClient + stallsPerRequest*stall
-}
-
 // FitObjectTimeout lets a request to object storage outlast the round trips and transfers of a slow network.
 func FitObjectTimeout(env *scenario.Env, c *objects.Config) {
 	const aboveDefault = time.Second // also with the latency of S3
@@ -54,6 +44,25 @@ func FitObjectTimeout(env *scenario.Env, c *objects.Config) {
 	if bandwidth := env.Hardware.Net.Bandwidth; env.Mode == scenario.Measured && bandwidth < ampleBandwidth {
 		c.Timeout = cmp.Or(c.Timeout, aboveDefault) + queuedBytes*time.Second/time.Duration(bandwidth)
 	}
+}
+
+// ObjectStore returns the machine for an object store, whose latency then counts as the work of a disk.
+func ObjectStore(env *scenario.Env, m host.Machine) host.Machine {
+	if env.Mode != scenario.Checked {
+		return m
+	}
+	return objectStore{m, env.World}
+}
+
+type objectStore struct {
+	host.Machine
+	world *sim.World
+}
+
+// Sleep implements host.Machine. An object store sleeps only to model its latency.
+func (s objectStore) Sleep(d time.Duration) {
+	s.world.ReportWork(sim.Work{On: sim.Disks, Machine: s.world.MachineOf(s.Name()), Length: d})
+	s.Machine.Sleep(d)
 }
 
 // FaultySince reports whether a fault has affected a process after the given time.

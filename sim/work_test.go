@@ -10,12 +10,17 @@ import (
 	"tornpage/sim"
 )
 
-func TestOnSyncReportsFilesAndDirectories(t *testing.T) {
+func TestOnWorkReportsWhatReachesTheDevice(t *testing.T) {
+	var syncTime time.Duration
 	boot := func(m host.Machine) {
 		f, err := m.Disk("d").Open("f", host.ClassWAL, true)
 		require.NoError(t, err)
+		_, err = f.WriteAt([]byte("cached"), 0)
+		require.NoError(t, err)
+
+		began := m.Now()
 		require.NoError(t, f.Sync())
-		require.NoError(t, m.Disk("d").SyncDir())
+		syncTime = m.Now() - began
 	}
 	w, err := sim.New(sim.Config{
 		Machines: []sim.Machine{{Name: "m", Disks: []sim.Disk{{Name: "d"}}}},
@@ -23,11 +28,11 @@ func TestOnSyncReportsFilesAndDirectories(t *testing.T) {
 	})
 	require.NoError(t, err)
 	defer w.Close()
-	var synced []sim.FileID
-	w.OnSync(func(file sim.FileID, _ time.Duration) { synced = append(synced, file) })
+
+	var reported []sim.Work
+	w.OnWork(func(work sim.Work) { reported = append(reported, work) })
 	w.BootAll()
 	w.Run(time.Second)
-	require.Len(t, synced, 2)
-	require.NotZero(t, synced[0].Number)
-	require.Equal(t, sim.FileID{Machine: "m", Disk: "d"}, synced[1])
+
+	require.Equal(t, []sim.Work{{On: sim.Disks, Machine: "m", Event: host.WaitWALSync, Length: syncTime, Factor: 1}}, reported)
 }
