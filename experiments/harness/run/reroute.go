@@ -119,6 +119,9 @@ func (c *Client) noteOperation() {
 	}
 }
 
+// NoteIdle records that the client has slept since Next, so that this time counts as no attempt to connect.
+func (c *Client) NoteIdle() { c.triedAt = c.all.Recorder.Now() }
+
 // NoteWriterUnreachable records that the current operation cannot begin, because the client has failed to connect
 // to the writer. The history has no such attempts, so without them a run's statements take the client for idle.
 func (c *Client) NoteWriterUnreachable() { c.noteUnreachable(false) }

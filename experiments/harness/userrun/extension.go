@@ -88,3 +88,6 @@ func NoteRestart(m host.Machine) { m.(*served).opened = false }
 
 // ExtensionOf returns the Extension of the run in which a server of a Spec boots.
 func ExtensionOf(m host.Machine) Extension { return m.(*served).env.extension }
+
+// NoteIdle records that the client has only slept so far in this operation.
+func (s Session) NoteIdle() { s.a.NoteIdle() }

@@ -165,6 +165,7 @@ func (w *world) Client(m host.Machine, s userrun.Session) func(*host.Rand) error
 	_, c := w.newClient(m, s, false)
 	return func(r *host.Rand) error {
 		w.awaitTurn(m, s.Completed(), r)
+		s.NoteIdle()
 		if w.options.Short && w.options.Period > 0 && w.run.Env.Quiet() {
 			s.SkipRest()
 		}
