@@ -22,7 +22,7 @@ func (x *Run) DesignTimers() time.Duration { return 2 * x.Topology.Timers.Trunca
 // timers adds the waits that the plan's settings ask for. It leaves out those that hunts draw, for which the budgets have room.
 func (x *checkedRun) timers() time.Duration {
 	s := &x.Settings
-	total := x.DesignTimers() + 2*s.Think.Truncate(time.Second)
+	total := x.DesignTimers()
 
 	// A client may run a throttled VACUUM, or wait for one.
 	const vacuumCost = 2500

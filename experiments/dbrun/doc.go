@@ -23,7 +23,7 @@
 //
 // # Budgets
 //
-// Every wait below counts against a clock.Clock, which hardware slows down.
+// Every wait below counts against a clock.Clock, which hardware slows down. The clients probe what they are owed: see package run.
 //
 //   - progress: After the faults, each client commits within 2 s, or 10 s with tables. It then makes as many commits as
 //     the setting "after" says, and the clients finish without a pause of 30 s. One step of the final audit takes at
@@ -43,7 +43,7 @@
 //     that of the nodes and the callers does, no fault may have slowed it, waits for a core are free, and a page read is
 //     allowed eight syncs.
 //  2. So does a writer that mostly reads pages, restores a snapshot or runs pg_sleep, while no commit waits for it.
-//  3. Configured waits are added: twice Topology.Timers and the think time, a throttled vacuum,
+//  3. Configured waits are added: twice Topology.Timers, a throttled vacuum,
 //     and a long timeout if the plan can lose a request.
 //  4. So is Env.InitTime, in which a user's script sets up or sleeps.
 //  5. A client may queue, or wait for the workload's data, for as long as the server commits once in each budget.
@@ -53,7 +53,7 @@
 //  7. Under service, a client may wait out its timeout once for each writer or proxy that does not answer, if another one exists.
 //  8. Under service, each new fault other than a slow disk begins a new period. A server that has exited counts as dead
 //     unless restart.delay is set.
-//  9. service judges no period before the first commit, none in which clients seldom tried, no run with disk.size, and no run that
+//  9. service judges no period before the first commit, no run with disk.size, and no run that
 //     fails another check, except for slowness after the faults.
 //  10. A call of the storage is not owed until its caller and enough nodes have recovered from their faults, nor to a deposed
 //     writer, nor while a spare safekeeper joins.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tornpage/experiments/harness/clock"
 )
 
 // Chart shows the clients' work over time, above the plan's steps. It ends soon after the last thing that
@@ -144,7 +146,7 @@ func (c *Chart) addSeries(label string, t *flow, end time.Duration) {
 		gap := span{c.Interval * time.Duration(column), c.Interval * time.Duration(column+1)}
 		isStalled := slices.ContainsFunc(t.stops, func(stall stop) bool { return stall.overlap(gap) > c.Interval/2 })
 		if s.Counts[column] == 0 {
-			_, isWaiting := findStop(gap, t.waits, c.Interval/2)
+			_, isWaiting := clock.FindStall(gap.from, gap.to, t.waits, c.Interval/2)
 			s.Waiting[column] = isStalled || isWaiting
 		}
 	}

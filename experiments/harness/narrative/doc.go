@@ -36,7 +36,7 @@
 // The first statement's numbers count all stalls of the run. A request is a write, an unanswered read, or an attempt to connect.
 // A client has none while it thinks, sleeps, has finished, is down or is paused, nor before the workload's first operation.
 //
-// A series of requests may have pauses of up to 50 ms, or 200 ms between attempts to connect. It is a stall if clients waited for the
+// clock.FindStall measures it, as it does for the check "service". A series of requests is a stall if clients waited for the
 // run's limit in it, or if ten writes failed over that time. The limit is ten times the median latency of the commits that met no fault, and
 // at least four times their 90th percentile. Away from every fault it is five times as long, because healthy servers pause too.
 // It is at most 100 ms if the first writer was down or paused for half of the gap, and at most the clients' timeout

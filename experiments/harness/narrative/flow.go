@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/clock"
 	"tornpage/faults"
 )
 
@@ -75,7 +76,7 @@ func (d *detector) healthyPace(answers []answer) pace {
 
 // judge finds the stops and slowdowns of a flow.
 func (d *detector) judge(f *flow, name string) {
-	slices.SortStableFunc(f.waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
+	slices.SortStableFunc(f.waits, func(a, b clock.Request) int { return cmp.Compare(a.From, b.From) })
 	f.meetsOutage = func(s span) bool { return !f.onReplica && d.downFor(d.FirstWriter, s) > 0 }
 	f.stops, f.slowdowns = f.findDisruptions(span{d.firstOperation(), d.cutAt}, func(s span) time.Duration {
 		least := calmFactor * f.least
@@ -140,7 +141,9 @@ func (d *detector) commitTraffic() (f flow) {
 		if d.IsWrite(op) {
 			f.waits = append(f.waits, d.waitFor(op))
 		} else if unanswered && !d.onReplica(op) { // a client that is stuck in a read cannot write either
-			f.waits = append(f.waits, wait{span: d.waitFor(op).span, server: op.Host})
+			read := d.waitFor(op)
+			read.Failed = false
+			f.waits = append(f.waits, read)
 		}
 	}
 	return f
@@ -196,7 +199,7 @@ func (d *detector) awakeParts(op *checkers.Op) (parts []span) {
 }
 
 // waitFor returns the longest wait of an operation's client.
-func (d *detector) waitFor(op *checkers.Op) wait {
+func (d *detector) waitFor(op *checkers.Op) clock.Request {
 	waited := longest(d.awakeParts(op))
 	awaitsCommit := d.IsWrite(op) && (op.Outcome != checkers.Aborted || d.failed(op))
 	if isDatabase := d.FirstWriter != "" || d.Writes != nil; isDatabase && !awaitsCommit { // other clients can receive errors and retry
@@ -208,7 +211,8 @@ func (d *detector) waitFor(op *checkers.Op) wait {
 	if op.Outcome == checkers.Aborted && !failed && waited.length() < longestPause {
 		failed, waited.from = waited.length() >= longestPause/5, waited.to
 	}
-	return wait{span: d.whileRunning(d.ClientName(op.Worker), waited), failed: failed, server: op.Host}
+	waited = d.whileRunning(d.ClientName(op.Worker), waited)
+	return clock.Request{From: waited.from, To: waited.to, Server: op.Host, Failed: failed}
 }
 
 // longestSilence returns the longest part of an operation in which its client was awake and received nothing.
@@ -227,10 +231,11 @@ func (d *detector) longestSilence(op *checkers.Op) span {
 }
 
 // connectionAttempts returns the times during which a client could not connect to the writer, or to a replica.
-func (d *detector) connectionAttempts(toReplica bool) (all []wait) {
+func (d *detector) connectionAttempts(toReplica bool) (all []clock.Request) {
 	for _, a := range d.Log.unreachable {
 		if a.toReplica == toReplica {
-			all = append(all, wait{span: d.whileRunning(a.client, a.span), connects: true})
+			waited := d.whileRunning(a.client, a.span)
+			all = append(all, clock.Request{From: waited.from, To: waited.to, BacksOff: true})
 		}
 	}
 	return all

@@ -5,17 +5,18 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"tornpage/experiments/harness/clock"
 )
 
 // The limits in the package comment's definition of a stop and a slowdown.
 const (
-	stopLatencies  = 10   // times the median latency
-	stopTails      = 4    // times the 90th percentile
-	calmFactor     = 5    // how much more it takes away from every fault
-	leastAnswers   = 10   // that are slow or have failed in a row
-	leastLoss      = 0.25 // of the throughput, in a mild slowdown
-	longestPause   = 50 * time.Millisecond
-	longestBackoff = 200 * time.Millisecond
+	stopLatencies = 10   // times the median latency
+	stopTails     = 4    // times the 90th percentile
+	calmFactor    = 5    // how much more it takes away from every fault
+	leastAnswers  = 10   // that are slow in a row
+	leastLoss     = 0.25 // of the throughput, in a mild slowdown
+	longestPause  = clock.LongestPause
 )
 
 // answer is an operation that succeeded.
@@ -24,18 +25,10 @@ type answer struct {
 	latency time.Duration // without the client's own sleeps
 }
 
-// wait is a time during which a client waited for a server.
-type wait struct {
-	span
-	failed   bool   // it is that of an operation, which did not commit
-	connects bool   // it is an attempt to connect
-	server   string // to which its request went, if that is known
-}
-
 // traffic is the operations of one sort: commits, or the reads on one kind of server.
 type traffic struct {
-	answers []answer // in order of their ends
-	waits   []wait   // in order of their starts
+	answers []answer        // in order of their ends
+	waits   []clock.Request // in order of their starts
 
 	meetsOutage func(span) bool // optional: the server was down during some of a span
 }
@@ -94,9 +87,8 @@ func (t traffic) findDisruptions(within span, limit func(span) time.Duration) (s
 				least = max(least, stopTails*slow.median)
 			}
 		}
-		if s, isStop := findStop(span{max(gap.from, within.from), min(gap.to, within.to)}, t.waits, least); isStop {
-			s.resumed = gap.resumed
-			stops = append(stops, s)
+		if s, found := clock.FindStall(max(gap.from, within.from), min(gap.to, within.to), t.waits, least); found {
+			stops = append(stops, stop{span{s.From, s.To}, gap.resumed, s.Waited})
 		}
 	}
 	return stops, slowdowns
@@ -144,53 +136,4 @@ func (t traffic) findMildSlowdowns(usual pace, known []span, loss float64, count
 		expected := usual.rate * float64(length)
 		return length < s.length()/2 || expected-float64(s.answers) < loss*max(expected, 10*math.Sqrt(expected))
 	})
-}
-
-// findStop returns the part of a gap in which clients waited for long enough, if there is one.
-func findStop(gap span, waits []wait, least time.Duration) (s stop, isStop bool) {
-	if gap.length() < least {
-		return s, false
-	}
-
-	// A period is a series of waits with only short pauses between them, as when a client retries.
-	type period struct {
-		span
-		waited time.Duration
-		failed int
-	}
-	var periods []period
-	wasConnecting := false
-	for _, w := range waits {
-		if w.to <= gap.from || w.from >= gap.to {
-			continue
-		}
-		from, to := max(w.from, gap.from), min(w.to, gap.to)
-
-		// A client backs off for longer between two failures to connect.
-		if w.connects && wasConnecting && from-periods[len(periods)-1].to <= longestBackoff {
-			from = min(from, periods[len(periods)-1].to)
-		}
-		wasConnecting = w.connects
-
-		if len(periods) == 0 || from-periods[len(periods)-1].to > longestPause {
-			periods = append(periods, period{span: span{from, from}})
-		}
-
-		p := &periods[len(periods)-1]
-		p.waited += max(0, to-max(from, p.to))
-		p.to = max(p.to, to)
-		if w.failed {
-			p.failed++
-		}
-	}
-
-	for _, p := range periods {
-		if isRefused := p.failed >= leastAnswers && p.length() >= least; p.waited < least && !isRefused {
-			continue
-		} else if !isStop {
-			s.from, isStop = p.from, true
-		}
-		s.to, s.waited = p.to, s.waited+p.length()
-	}
-	return s, isStop
 }

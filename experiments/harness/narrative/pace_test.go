@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/harness/clock"
 )
 
 // phase is a number of operations that each take so many milliseconds, after each of which their client pauses.
@@ -18,7 +20,7 @@ func trafficOf(clients int, phases ...phase) (t traffic, end time.Duration) {
 		for range p.operations {
 			op := span{end, end + time.Duration(p.latency)*time.Millisecond}
 			for range clients {
-				t.answers, t.waits = append(t.answers, answer{op, op.length()}), append(t.waits, wait{span: op})
+				t.answers, t.waits = append(t.answers, answer{op, op.length()}), append(t.waits, clock.Request{From: op.from, To: op.to})
 			}
 			end = op.to + time.Duration(p.pause)*time.Millisecond
 		}

@@ -74,8 +74,8 @@ func (d *facts) describeWaits(f *flow, s span, isCommit bool, cause *Cause) (cla
 // serversOf returns the servers to which the requests of a flow went in a span.
 func (d *facts) serversOf(f *flow, s span) (servers []string) {
 	for _, w := range f.waits {
-		if w.server != "" && w.overlap(s) > 0 {
-			servers = union(servers, []string{w.server})
+		if w.Server != "" && s.overlap(span{w.From, w.To}) > 0 {
+			servers = union(servers, []string{w.Server})
 		}
 	}
 

@@ -87,6 +87,9 @@ func (x *Checked) awaitClients() sim.Why {
 		if !hasDamage && x.hasDamage() {
 			since, hasDamage = now, true
 		}
+		if x.allClientsThink() {
+			since = now
+		}
 		if limit := x.StallLimit(since, LoadBound); limit < x.clientLimit || !x.isOverdue() { // a run that has failed gets no more time
 			x.clientLimit = limit
 		}
@@ -121,21 +124,7 @@ func (x *Checked) pollClients() {
 	if commits := x.countCommits(); commits > q.commits && !q.hasEnded {
 		q.commits, q.lastCommit = commits, max(now, x.QuietAt)
 	}
-
-	// The same run goes on with longer timeouts, because a rerun would take another schedule and could hide a real stall.
-	// On slow hardware they grow faster. Clients that give up early would bury the server in abandoned requests.
-	waited, onHardware := now-x.QuietAt, x.slowness.Excused(x.QuietAt, now).Truncate(QuietTail/4)
-	for _, c := range x.Clients {
-		if c.AfterQuiet >= max(1, x.Settings.After) && !c.OwesWrite() {
-			continue
-		}
-
-		c.noteWait(waited)
-		c.probeTimeout = max(c.probeTimeout, 4*onHardware)
-		if waited > x.ProgressBound() {
-			c.probeTimeout = max(c.probeTimeout, LoadBound/2, waited)
-		}
-	}
+	x.raiseTimeouts()
 }
 
 // countCommits returns the number of the server's commits. A design that reports none has only those that clients saw after the faults.

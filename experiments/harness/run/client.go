@@ -22,6 +22,7 @@ type Client struct {
 	Finished   bool
 
 	probeTimeout time.Duration // see ProbeTimeout
+	thinksUntil  time.Duration
 
 	triedAt  time.Duration // when the client last tried to begin an operation
 	retrying bool          // it has found its server unreachable, and done nothing since
@@ -70,9 +71,9 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 		}
 		*r = host.NewRand(host.RandKey(c.all.Seed, c.Name, 0, "operation", uint64(c.Done)))
 		if s.Think > 0 && r.Chance(1, 2) {
-			m.Sleep(c.drawPause(r))
+			c.think(m, c.drawPause(r))
 		}
-		testsService := c.all.run != nil && c.all.run.service.needsWork()
+		testsService := c.all.run != nil && c.all.run.service.needsWork() || c.isProbing()
 		switch {
 		case c.all.Mode == setting.Measured:
 			return true
@@ -145,13 +146,6 @@ func (c *Client) Backoff(timeout time.Duration) time.Duration {
 	}
 	return max(timeout, c.probeTimeout)
 }
-
-// ProbeTimeout is the least that Backoff returns. It grows while the client waits for a commit that the database owes.
-// If every transaction outlasted the timeout, a healthy server would commit nothing and look stuck.
-func (c *Client) ProbeTimeout() time.Duration { return c.probeTimeout }
-
-// noteWait raises the ProbeTimeout, but slowly: a request to a dead server must leave time for another.
-func (c *Client) noteWait(waited time.Duration) { c.probeTimeout = max(c.probeTimeout, waited/8) }
 
 // Finish tells the runner that the client is done. Next calls it.
 func (c *Client) Finish() {

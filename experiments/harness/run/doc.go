@@ -26,7 +26,7 @@
 //     the plan's scheduled steps are over. A crash does not, so a later "at" step may never fire.
 //   - If such a fault has no end, it stays. A check that runs out of time then fails, and names the
 //     step. One unreachable storage node is enough for that, because every node must catch up.
-//   - A step can still trigger after the horizon. In a plan without "ops", clients that are still
+//   - A step can still trigger after the horizon. Clients that are still
 //     working go on through it, and the time limits begin anew at its end. Otherwise, as during
 //     the final audit, a check is undecided if the fault may have used up its time.
 //
@@ -35,6 +35,6 @@
 // A Load gives the clients more operations only once one has finished while a step is pending, so a plan with
 // early faults keeps its hash. Generated plans fix ops and reroute=off, because they place faults by operations.
 //
-// Reading route: scenario.go, run.go, checked.go with budget.go, progress.go, exits.go and horizon.go;
+// Reading route: scenario.go, run.go, checked.go with budget.go, probe.go, progress.go, service.go, exits.go and horizon.go;
 // result.go, traced.go, record.go, checks.go, evidence.go, explain.go. client.go, load.go, reroute.go and recorder.go serve workloads.
 package run

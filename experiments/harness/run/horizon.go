@@ -55,12 +55,15 @@ func (x *Checked) runToHorizon() sim.Why {
 
 // postponeQuiet keeps the clients working through a fault that a mark triggers after the horizon, and lets the budgets begin at its end.
 func (x *Checked) postponeQuiet(step faults.Step) {
-	followsPlan := x.load.MaxOps > 0 && !x.plannedEnd && x.running > 0
-	if !followsPlan || !x.Quiet() || step.For == 0 || !faults.Disturbs(step.Action) {
+	length := step.For
+	if length == 0 && x.load.MaxOps > 0 && faults.Lasting(step.Action) { // as for a timed step without an end
+		length = x.Settings.Horizon
+	}
+	if x.plannedEnd || x.running == 0 || !x.Quiet() || length == 0 || !faults.Disturbs(step.Action) {
 		return
 	}
 
-	x.QuietAt, x.isPostponed = x.World.Now()+step.For, true
+	x.QuietAt, x.isPostponed = x.World.Now()+length, true
 	for _, c := range x.Clients {
 		c.AfterQuiet, c.calm = 0, false
 	}

@@ -55,7 +55,7 @@ func (w *overrunWatch) limit() uint64 {
 
 	x := w.x
 	servers := len(slices.DeleteFunc(slices.Clone(x.World.Processes()), func(p string) bool { return !IsServer(p) }))
-	length := x.QuietAt + x.Timers + x.slowness.Excused(0, x.World.Now())
+	length := x.QuietAt + x.Timers + x.Settings.Think + x.slowness.Excused(0, x.World.Now())
 	outage := perServer + perServerSecond*uint64(length/time.Second)
 	scan := perKey*uint64(x.Settings.Keys) + setups*w.setupEvents
 	return uint64(max(servers, 1))*outage + scan

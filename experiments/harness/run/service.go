@@ -1,11 +1,13 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/clock"
 	"tornpage/faults"
 )
 
@@ -18,6 +20,8 @@ type serviceChecker struct {
 	x       *Checked
 	exited  []faults.Action // kills that stand for the processes which have exited, and which nothing restarts
 	writers []string        // the servers that clients have taken for the writer
+
+	hasWrites bool // some client has tried one
 
 	period  servicePeriod
 	commits int // in the periods that were judged
@@ -53,9 +57,8 @@ const (
 // failureStreak is the attempts of one kind since the last that succeeded.
 type failureStreak struct {
 	lastSuccess time.Duration
-	from        time.Duration
-	attempts    int
-	waited      time.Duration // by all of them together
+	requests    []clock.Request
+	judgedAt    time.Duration
 }
 
 // faultsChanged notes that a fault has begun or ended. s may be nil.
@@ -111,6 +114,9 @@ func (s *serviceChecker) endPeriod() {
 		for _, c := range s.x.Clients {
 			s.noteOperations(c, true)
 		}
+		for kind := range requestKinds {
+			s.judgeStreak(kind, s.x.World.Now())
+		}
 		s.countCommits()
 	}
 }
@@ -150,48 +156,64 @@ func (s *serviceChecker) noteOperations(c *Client, pending bool) {
 // noteAttempt records one request, and fails the check if its kind has had no success for too long.
 func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration, succeeded bool) {
 	p := &s.period
+	s.hasWrites = s.hasWrites || kind == writeRequest
 	if !p.isOwed || end < p.from || len(p.faults) == 0 && s.x.Quiet() {
 		return
 	}
 
 	streak := &p.streaks[kind]
 	from := max(start, p.from, streak.lastSuccess)
-	if streak.attempts == 0 || from < streak.from {
-		streak.from = from
-	}
-	streak.attempts++
-	streak.waited += max(0, end-from)
+	streak.requests = append(streak.requests, clock.Request{From: from, To: end, BacksOff: true})
 
-	length := end - streak.from
+	// Clients that are refused at once make many attempts, and each measurement reads all of them.
+	if succeeded || end >= streak.judgedAt+clock.LongestPause {
+		s.judgeStreak(kind, end)
+	}
+
 	if !succeeded {
 		for _, c := range s.x.Clients {
-			c.noteWait(length)
+			c.noteWait(end - min(from, streak.requests[0].From))
 		}
+		return
 	}
 
-	// On an idle database, two conflicts can lie far apart.
-	isInsistent := streak.attempts >= suspiciousFailures || streak.waited >= s.bound()/2
-	if length > s.bound() && isInsistent && s.stall == nil {
-		s.judgeStall(kind, streak.from, end)
-	}
-
-	if succeeded {
-		*streak = failureStreak{lastSuccess: max(end, streak.lastSuccess)}
-		p.streaks[connectRequest] = failureStreak{lastSuccess: end}
-		if kind == writeRequest && start >= p.from {
-			p.commits++
-		}
+	*streak = failureStreak{lastSuccess: max(end, streak.lastSuccess), requests: streak.requests[:0]}
+	p.streaks[connectRequest] = failureStreak{lastSuccess: end}
+	if kind == writeRequest && start >= p.from {
+		p.commits++
 	}
 }
 
-// judgeStall fails the check for requests that have had no success between two times, unless the faults explain that.
-func (s *serviceChecker) judgeStall(kind requestKind, from, to time.Duration) {
-	p, budget := &s.period, s.bound()+s.waitsForLostServers()
+// awaitedSince returns since when the writer has owed a commit, or an answer to a read that failed or is all that clients ask for.
+func (s *serviceChecker) awaitedSince() (since time.Duration, isAwaited bool) {
+	p := &s.period
+	since = p.streaks[writeRequest].lastSuccess
+	if reads := &p.streaks[readRequest]; !s.hasWrites || len(reads.requests) > 0 && reads.lastSuccess < since {
+		since = reads.lastSuccess
+	}
+	return max(since, p.from), p.isOwed && s.stall == nil
+}
+
+// judgeStreak fails the check if requests of one kind have waited for too long, unless the faults explain that.
+func (s *serviceChecker) judgeStreak(kind requestKind, now time.Duration) {
+	p, streak := &s.period, &s.period.streaks[kind]
+	since := max(p.from, streak.lastSuccess)
+	if now-since <= s.bound() || s.stall != nil || !p.isOwed {
+		return
+	}
+	streak.judgedAt = now
+
+	slices.SortFunc(streak.requests, func(a, b clock.Request) int { return cmp.Compare(a.From, b.From) })
+	stall, _ := clock.FindStall(since, now, streak.requests, 0)
+	budget := s.bound() + s.waitsForLostServers()
+	if stall.Waited <= budget {
+		return
+	}
+
+	from, to := stall.From, stall.To
 	bound := s.x.Clock.Limit(from, to, budget)
-	if to-from <= bound {
-		if to-from > budget {
-			s.excuse = "except for " + s.x.Clock.Describe(from, to)
-		}
+	if stall.Waited <= bound {
+		s.excuse = "except for " + s.x.Clock.Describe(from, to)
 		return
 	}
 
@@ -254,7 +276,7 @@ func (s *serviceChecker) needsWork() bool {
 
 	// The first commits can succeed before a buffer has filled up or a lease has expired.
 	const enoughCommits = 10
-	hasServed := (p.commits >= enoughCommits || s.x.Settings.Writes == 0) && p.streaks[readRequest].attempts == 0
+	hasServed := (p.commits >= enoughCommits || s.x.Settings.Writes == 0) && len(p.streaks[readRequest].requests) == 0
 	isHopeless := s.stall != nil || len(p.faults) > 0 && !p.isOwed
 	switch {
 	case isHopeless:

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/clock"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
@@ -47,6 +48,11 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 		{"connections", "", "at 100ms kill db\nat 3s quiet", "no client reached the writer"},
 		{"patient clients", "writes=100 timeout=1m", "at 100ms disk db-m/wal stall\nat 3s quiet", "no write committed"},
 		{"clients beyond their share", "writes=100 ops=8", "after 4 client.operation disk db-m/wal stall\nafter 1 service.resumed quiet\nat 1m quiet", "no write committed"},
+		{"clients without work", "ops=8", "at 1s disk db-m/wal stall\nat 5s quiet", "no write committed"},
+		{"clients that think", "clients=1 think=1m", "after 1 client.operation +1s disk db-m/wal stall\nafter 1 client.operation +5s quiet\nat 5m quiet", "longer than 2s"},
+		{"rare writes", "ops=200 writes=5 think=200ms", "at 5s disk db-m/wal stall\nat 9s quiet", "no write committed"},
+		{"impatient clients", "ops=8 timeout=5ms", "at 1s disk db-m/wal stall\nat 5s quiet", "no write committed"},
+		{"clients that must stay idle", "ops=8 after=0", "at 1s disk db-m/wal stall\nat 5s quiet", ""},
 		{"harmless faults meanwhile", "writes=100", "at 100ms disk db-m/wal stall\nat 1s for 1s disk db-m/data slow=2x\nat 3s quiet", "no write committed"},
 		{"commits without replies", "writes=100 keys=1000", "at 100ms cut db -> zone c\nat 3s quiet", "longer than 2s"},
 		{"brief stall", "writes=100", "at 100ms for 1500ms disk db-m/wal stall", ""},
@@ -63,6 +69,17 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 			require.Contains(t, serviceOf(r).What, c.want)
 		})
 	}
+
+	t.Run("the report shows the same stall", func(t *testing.T) {
+		plan, err := faults.Parse("test", "tornpage plan 1\nscenario "+sc.Name+" ops=8 writes=100 timeout=1m\nseed 1\nat 1s disk db-m/wal stall\nat 5s quiet\n")
+		require.NoError(t, err)
+		m, err := sc.Harness().Trace(plan, run.Options{})
+		require.NoError(t, err)
+
+		stall, _ := m.Statements().Find(narrative.Stall)
+		require.Contains(t, serviceOf(m.Result).What, fmt.Sprintf("from %v to 5s", stall.From.Round(time.Millisecond)))
+		require.InDelta(t, 5*time.Second, stall.To, float64(clock.LongestPause))
+	})
 }
 
 // A stall that no fault explains fails, although a later fault ends it.
