@@ -114,7 +114,7 @@ func (s *serviceChecker) endPeriod() {
 		for _, c := range s.x.Clients {
 			s.noteOperations(c, true)
 		}
-		for kind := range requestKinds {
+		for _, kind := range []requestKind{connectRequest, readRequest, writeRequest} { // the narrowest diagnosis first
 			s.judgeStreak(kind, s.x.World.Now())
 		}
 		s.countCommits()
@@ -163,7 +163,13 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 
 	streak := &p.streaks[kind]
 	from := max(start, p.from, streak.lastSuccess)
-	streak.requests = append(streak.requests, clock.Request{From: from, To: end, BacksOff: true})
+	request := clock.Request{From: from, To: end, BacksOff: true}
+	streak.requests = append(streak.requests, request)
+
+	// A client that is stuck in a read or a connection cannot repeat a write that has failed.
+	if writes := &p.streaks[writeRequest]; !succeeded && kind != writeRequest && len(writes.requests) > 0 {
+		writes.requests = append(writes.requests, request)
+	}
 
 	// Clients that are refused at once make many attempts, and each measurement reads all of them.
 	if succeeded || end >= streak.judgedAt+clock.LongestPause {

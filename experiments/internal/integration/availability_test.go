@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"regexp"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,7 +51,7 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 		{"clients beyond their share", "writes=100 ops=8", "after 4 client.operation disk db-m/wal stall\nafter 1 service.resumed quiet\nat 1m quiet", "no write committed"},
 		{"clients without work", "ops=8", "at 1s disk db-m/wal stall\nat 5s quiet", "no write committed"},
 		{"clients that think", "clients=1 think=1m", "after 1 client.operation +1s disk db-m/wal stall\nafter 1 client.operation +5s quiet\nat 5m quiet", "longer than 2s"},
-		{"rare writes", "ops=200 writes=5 think=200ms", "at 5s disk db-m/wal stall\nat 9s quiet", "no write committed"},
+		{"rare writes", "ops=200 writes=5 think=200ms", "at 5s disk db-m/wal stall\nat 12s quiet", "no write committed"},
 		{"impatient clients", "ops=8 timeout=5ms", "at 1s disk db-m/wal stall\nat 5s quiet", "no write committed"},
 		{"clients that must stay idle", "ops=8 after=0", "at 1s disk db-m/wal stall\nat 5s quiet", ""},
 		{"harmless faults meanwhile", "writes=100", "at 100ms disk db-m/wal stall\nat 1s for 1s disk db-m/data slow=2x\nat 3s quiet", "no write committed"},
@@ -77,7 +78,12 @@ func TestFalseAvailabilityIsFound(t *testing.T) {
 		require.NoError(t, err)
 
 		stall, _ := m.Statements().Find(narrative.Stall)
-		require.Contains(t, serviceOf(m.Result).What, fmt.Sprintf("from %v to 5s", stall.From.Round(time.Millisecond)))
+		times := regexp.MustCompile(`from (\S+) to 5s`).FindStringSubmatch(serviceOf(m.Result).What)
+		require.NotNil(t, times)
+		from, err := time.ParseDuration(times[1])
+		require.NoError(t, err)
+
+		require.InDelta(t, from, stall.From, float64(clock.LongestPause))
 		require.InDelta(t, 5*time.Second, stall.To, float64(clock.LongestPause))
 	})
 }

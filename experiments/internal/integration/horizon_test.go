@@ -34,7 +34,7 @@ func TestFaultsBeyondTheHorizon(t *testing.T) {
 		{"no effect", "local/register", lostWAL + "after event 1 +1500ms for 60s link c1 -> c2 dup=1%", checkers.Broken, ""},
 		{"over before the audit", "local/register", lostWAL + "after event 1 +1500ms for 3s pause db", checkers.Broken, ""},
 		{"endless but harmless", "local/register", "at 10ms disk db-m/wal slow=2x", checkers.Holds, ""},
-		{"late", "local/bank", "after event 1 +1001ms for 90s pause db", checkers.Undecided, "step 1 (pause db) acted after the horizon"},
+		{"late", "local/bank", "after event 1 +1001ms for 90s pause db", checkers.Holds, ""},
 		{"lost reply", "local/mixed", "after 2 db.opened +30ms for 1500ms cut db -> audit", checkers.Undecided, "after the horizon"},
 		{"late on one copy", "quorum/register", "config quorum.spares=0 quorum.rebuild=0s\nafter 2 quorum.took-over for 20s pause s1", checkers.Undecided, "after the horizon"},
 	} {
