@@ -26,7 +26,7 @@
 // Every wait below counts against a clock.Clock, which hardware slows down. The clients probe what they are owed: see package run.
 //
 //   - progress: After the faults, each client commits within 2 s, or 10 s with tables. It then makes as many commits as
-//     the setting "after" says, and the clients finish without a pause of 30 s. One step of the final audit takes at
+//     the setting "after" says, and the clients finish without a pause of 30 s plus their think time. One step of the final audit takes at
 //     most 30 s, and 30 s more for every 500 pages.
 //   - service: While Topology.Availability covers all active faults, or none is active, writes, reads on the writer and
 //     connections to it each succeed within the budget of progress plus Tolerance.Repair.

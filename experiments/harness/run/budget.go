@@ -72,7 +72,8 @@ func (x *Checked) awaitClients() sim.Why {
 
 	since, remaining := x.QuietAt, x.remainingWork()
 	isLoading, hasDamage := len(x.Recorder.History.Ops) == 0, false
-	x.clientLimit = LoadBound + x.Timers
+	budget := LoadBound + x.Settings.Think.Truncate(time.Second) // of the whole workload, which includes its pauses
+	x.clientLimit = budget + x.Timers
 
 	why := sim.TimeUp
 	for x.running > 0 && why == sim.TimeUp && x.World.Now() < since+x.clientLimit && !x.givesUp() {
@@ -87,10 +88,7 @@ func (x *Checked) awaitClients() sim.Why {
 		if !hasDamage && x.hasDamage() {
 			since, hasDamage = now, true
 		}
-		if x.allClientsThink() {
-			since = now
-		}
-		if limit := x.StallLimit(since, LoadBound); limit < x.clientLimit || !x.isOverdue() { // a run that has failed gets no more time
+		if limit := x.StallLimit(since, budget); limit < x.clientLimit || !x.isOverdue() { // a run that has failed gets no more time
 			x.clientLimit = limit
 		}
 		if now < since+x.clientLimit || x.stuckInCrashLoop() {

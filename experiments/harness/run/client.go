@@ -22,7 +22,6 @@ type Client struct {
 	Finished   bool
 
 	probeTimeout time.Duration // see ProbeTimeout
-	thinksUntil  time.Duration
 
 	triedAt  time.Duration // when the client last tried to begin an operation
 	retrying bool          // it has found its server unreachable, and done nothing since

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"slices"
 	"time"
 
 	"tornpage/engine/host"
@@ -37,20 +36,13 @@ func (c *Client) think(m host.Machine, pause time.Duration) {
 		return
 	}
 
-	for c.thinksUntil = x.World.Now() + pause; pause > x.probeDelay() && !c.isProbing(); pause -= x.probeDelay() {
+	for ; pause > x.probeDelay() && !c.isProbing(); pause -= x.probeDelay() {
 		m.Sleep(x.probeDelay())
 	}
 	if c.isProbing() {
 		pause = min(pause, clock.LongestPause)
 	}
-
 	m.Sleep(pause)
-	c.thinksUntil = 0
-}
-
-// allClientsThink reports whether no request is outstanding.
-func (x *Checked) allClientsThink() bool {
-	return !slices.ContainsFunc(x.Clients, func(c *Client) bool { return !c.Finished && c.thinksUntil <= x.World.Now() })
 }
 
 // ProbeTimeout is the least that Backoff returns. It grows while the client waits for a commit that the database owes.

@@ -76,7 +76,7 @@ func ReadClients(v *Values) (s Basics) {
 		func() (string, string) { return "all", "all, none, CLIENT:FROM-TO,..." })
 	s.Reroute = Optional(v.Param("reroute", "while the writer or the replica is unreachable, half of the clients use the other one; off if the plan sets only")).
 		In(Checked).Bool(!v.GivenParam("only"))
-	s.After = int(v.Param("after", "operations each client must commit after the faults end").In(counted).Int(3, 0, 1000))
+	s.After = int(v.Param("after", "operations each client must commit after the faults end; 0 also stops idle clients from probing").In(counted).Int(3, 0, 1000))
 	s.Keys = Optional(v.Param("keys", "rows in the main table")).Int(48, 1, 400_000_000)
 	s.Group = Optional(v.Param("group", "consecutive keys read and written together")).Int(3, 1, 64)
 	s.Think = v.Param("think", "longest pause of a client between operations").In(^Long).Measured("0s").Runtime().Duration(40*time.Millisecond, 0, time.Minute)
