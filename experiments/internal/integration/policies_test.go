@@ -73,7 +73,7 @@ func randomPolicies(m host.Machine, longest time.Duration) policy.Set {
 
 func TestRandomPoliciesAreSafe(t *testing.T) {
 	liveness := []string{"service", "progress", "catch-up", "quiet"}
-	designs := []scenario.Design{quorum.Design(), quorum.Failover(), lake.Design()}
+	designs := []scenario.Design{quorum.Design(), quorum.Failover(), quorum.Restore(), lake.Design()}
 
 	rapid.Check(t, func(t *rapid.T) {
 		base := designs[rapid.IntRange(0, len(designs)-1).Draw(t, "design")]
@@ -98,7 +98,7 @@ func TestRandomPoliciesAreSafe(t *testing.T) {
 
 func TestCommitTimerDelaysEveryCommit(t *testing.T) {
 	const delay = 15 * time.Millisecond // longer than the interval of the background flush
-	for _, base := range []scenario.Design{quorum.Design(), quorum.Failover(), lake.Design()} {
+	for _, base := range []scenario.Design{quorum.Design(), quorum.Failover(), quorum.Restore(), lake.Design()} {
 		mostCommits := 0
 		sc := withRegister(t, withFixedPolicies(base, policy.Set{CommitDelay: func(b policy.Batch) time.Duration {
 			mostCommits = max(mostCommits, b.Commits)
