@@ -34,7 +34,7 @@ const becauseOf = `[^"]*? because of "[^"]+"((,| and) "[^"]+")*`
 const commitStall = `Commits stalled (for|\d+ times)` + becauseOf
 
 // cause matches the line of a failure report.
-const cause = `(?P<quoted>cause: .*?) (unsafe|note|expected|also|timeline)\b`
+const cause = `(?P<quoted>cause: .*?) (unproven|note|expected|also|timeline)\b`
 
 var incidentHeader = regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|decisive:|fix:|-|\+|outcome:) .+\n)*`)
 

@@ -161,7 +161,7 @@ func (b *bonds) because(h hop, circle []int32) string {
 	before := b.held(h, k)
 	p, q := b.run[b.of[before]], b.run[b.of[h.what]]
 	first, last := &b.runs[p], &b.runs[q]
-	if p == q || int(before) >= len(b.ops) || first.ended >= last.begun {
+	if b.opt.Order != RealTime || p == q || int(before) >= len(b.ops) || first.ended >= last.begun {
 		return ""
 	}
 	return fmt.Sprintf("key %d held %d before %d: %s", b.keys[k], b.op(before).Value, b.op(h.what).Value, b.apart(first.endedBy, last.begunBy))

@@ -142,13 +142,15 @@ func (e *Engine) appliedEnd(rec *wal.Record) error {
 		return err
 	}
 	if x.Status == page.Committed {
-		e.txns.Committed(rec.End, rec.XID, x.Subs)
+		if err := e.txns.Committed(rec.End, rec.XID, x.Subs); err != nil {
+			return err
+		}
 		if slices.Contains(e.definers, rec.XID) {
 			e.catalog.changed = rec.End
 		}
 		e.txns.Show(rec.End)
-	} else {
-		e.txns.RolledBack(rec.XID, x.Subs)
+	} else if err := e.txns.RolledBack(rec.XID, x.Subs); err != nil {
+		return err
 	}
 	e.definers = slices.DeleteFunc(e.definers, func(xid uint32) bool { return xid == rec.XID })
 	return nil

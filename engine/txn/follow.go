@@ -1,9 +1,11 @@
 package txn
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
 )
@@ -53,18 +55,29 @@ func (t *Manager) Logged(xid uint32) {
 
 // Committed says that the log has the commit record of xid, which ends at lsn,
 // with its live subtransactions. It is visible once Show has come to lsn.
-func (t *Manager) Committed(lsn wal.LSN, xid uint32, subs wal.XIDList) { t.finish(lsn, xid, subs) }
+func (t *Manager) Committed(lsn wal.LSN, xid uint32, subs wal.XIDList) error {
+	err := t.finish(lsn, xid)
+	for i := 0; i < subs.Len() && err == nil; i++ {
+		err = t.finish(lsn, subs.At(i))
+	}
+	return err
+}
 
 // RolledBack is Committed for an abort record.
-func (t *Manager) RolledBack(xid uint32, subs wal.XIDList) { t.finish(endAborted, xid, subs) }
+func (t *Manager) RolledBack(xid uint32, subs wal.XIDList) error {
+	return t.Committed(endAborted, xid, subs)
+}
 
-func (t *Manager) finish(end wal.LSN, xid uint32, subs wal.XIDList) {
+// ErrDiverged means that a replica has received the WAL of two histories. It takes quorums that do not overlap, or a bug.
+var ErrDiverged = errkind.New("the WAL contradicts what this replica has replayed")
+
+func (t *Manager) finish(end wal.LSN, xid uint32) error {
 	t.Logged(xid) // all its records may be of its subtransactions
-	t.leave(xid, end)
-	for i := range subs.Len() {
-		t.Logged(subs.At(i))
-		t.leave(subs.At(i), end)
+	if !t.Running(xid) {
+		return fmt.Errorf("%w: XID %d ends a second time", ErrDiverged, xid)
 	}
+	t.leave(xid, end)
+	return nil
 }
 
 // Restarted says that a new writer has begun: what ran has aborted (S7), and no

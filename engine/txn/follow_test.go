@@ -101,11 +101,12 @@ func (f *followed) end(t *rapid.T) {
 	f.lsn += 8
 	commit := rapid.Bool().Draw(t, "commit")
 	if commit {
-		f.t.Committed(f.lsn, xids[0], xidList(xids[1:]...))
+		require.NoError(t, f.t.Committed(f.lsn, xids[0], xidList(xids[1:]...)))
 		f.t.Show(f.lsn)
 	} else {
-		f.t.RolledBack(xids[0], xidList(xids[1:]...))
+		require.NoError(t, f.t.RolledBack(xids[0], xidList(xids[1:]...)))
 	}
+	require.ErrorIs(t, f.t.RolledBack(xids[0], nil), ErrDiverged)
 	for _, x := range xids {
 		delete(f.runs, x)
 		if commit {

@@ -36,11 +36,15 @@ func (x *Run) narrativeSystem() narrative.System {
 // shortenError leaves out of an error of the engine the layers that have wrapped it, what they repeat, and its advice, which no rerun has tested.
 func shortenError(text string) string {
 	text = strings.Replace(strings.Join(strings.Fields(text), " "), standby.OtherAdvice, "", 1)
-	text, _, _ = strings.Cut(strings.ReplaceAll(text, "rel-", "rel "), "; ")
+	text, _, _ = strings.Cut(text, "; ")
 
 	var parts []string
 	for part := range strings.SplitSeq(text, ": ") {
-		parts = slices.DeleteFunc(parts, func(earlier string) bool { return strings.HasPrefix(part, earlier) })
+		// The file rel-16384 holds what other layers call "rel 16384".
+		isRepeated := func(earlier string) bool {
+			return strings.HasPrefix(strings.ReplaceAll(part, "rel-", "rel "), strings.ReplaceAll(earlier, "rel-", "rel "))
+		}
+		parts = slices.DeleteFunc(parts, isRepeated)
 		if !slices.Contains([]string{"does not open", "local", "remote", "follower", "page host"}, part) {
 			parts = append(parts, part)
 		}

@@ -7,30 +7,17 @@ import (
 	"tornpage/checkers"
 )
 
-// directChecks fail at the event that breaks a rule of the engine, before any client is harmed.
-var directChecks = []string{"checkpoints", "crash-safe", "rows", "replay"}
-
-// noteOrigins adds to each broken verdict the earlier event that led to it, if one is known.
+// noteOrigins adds to each broken verdict the replayed record that led to it, if one is known.
 func (x *checkedRun) noteOrigins(verdicts []checkers.Verdict) {
-	var earliest *checkers.Verdict
-	for i, v := range verdicts {
-		isDirect := v.Result == checkers.Broken && slices.Contains(directChecks, v.Check)
-		if isDirect && (earliest == nil || v.Evidence.Event < earliest.Evidence.Event) {
-			earliest = &verdicts[i]
-		}
-	}
-
 	for i := range verdicts {
 		v := &verdicts[i]
-		if v.Result != checkers.Broken || v == earliest {
+		if v.Result != checkers.Broken || v.Check == "replay" { // that check names the record itself
 			continue
 		}
 
 		read := x.failedRead(v)
 		if c, found := x.findConflict(read, v.Evidence.Key); found {
 			v.Evidence.Origin = fmt.Sprintf("at event %d, %s", c.event, c.describe(read.Token))
-		} else if earliest != nil && (read.Return == 0 || earliest.Evidence.Event <= read.Return) {
-			v.Evidence.Origin = earliest.What
 		}
 	}
 }

@@ -188,7 +188,9 @@ func (n *node) filledFrom(s *segment, c *copying) (done bool, err error) {
 	s.past = past{}
 	s.applied, s.making, s.before, s.flushed, s.next = c.at, 0, c.more, c.at, max(s.next, c.next)
 	s.vdl, s.floor = max(s.vdl, s.applied), max(s.floor, s.applied)
-	s.install(s.history)
+	if err := s.install(s.history); err != nil {
+		return false, err
+	}
 	s.mixed, s.origin = false, nil
 	n.marked(s, n.save(s))
 	n.whenDurable(n.log.End(), func() { n.ack(s) }) // a replacement may take over now

@@ -72,7 +72,9 @@ func (n *node) recover() (err error) {
 		s.question = n.question()
 		n.assign(s)
 		s.loose = r.entries[s.group]
-		s.install(s.history)
+		if err := s.install(s.history); err != nil {
+			return err
+		}
 		n.unstaged(s, r.entries[s.group])
 		s.scl = s.end() // all of it was read from the disk
 		s.before = s.scl

@@ -2,10 +2,10 @@ package node
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
-	"tornpage/engine/invariant"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/blocks"
 	"tornpage/engine/quorum/hotlog"
@@ -193,14 +193,15 @@ func (s *segment) annulled(history []wire.Span) bool {
 }
 
 // install makes history the segment's: what it annuls goes, and the chain is
-// tied again.
-func (s *segment) install(history []wire.Span) {
+// tied again. It fails if the history annuls what the pages include, since those cannot be rolled back (rule G3).
+func (s *segment) install(history []wire.Span) error {
+	if s.applied != 0 && !lives(history, s.applied) {
+		return fmt.Errorf("%w: the pages of group %d include %v, which epoch %d annuls", ErrDiverged, s.group, s.applied, s.epoch)
+	}
+
 	all := append(s.chain, s.loose...)
 	slices.SortStableFunc(all, func(a, b held) int { return cmp.Compare(a.LSN(), b.LSN()) })
 	s.history = slices.Clone(history)
-	if s.applied != 0 && !lives(history, s.applied) {
-		invariant.Broken("G3", "group %d: pages have %v, which the history annuls: %v", s.group, s.applied, history)
-	}
 	s.chain, s.loose, s.marks, s.scl, s.gapEnd = nil, nil, nil, s.applied, 0
 	for _, h := range all {
 		if lives(history, h.End()) {
@@ -213,6 +214,7 @@ func (s *segment) install(history []wire.Span) {
 	if !lives(history, s.before) {
 		s.before = min(s.before, s.end())
 	}
+	return nil
 }
 
 // past is the last entries that the pages have: a peer that lacks a few of them

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"slices"
 
 	"tornpage/engine/errkind"
@@ -150,11 +149,10 @@ func (n *node) install(from host.Addr, m *wire.Message) {
 			n.refuse(from, m, wire.Behind)
 			return
 		}
-		if s.applied != 0 && !lives(m.History, s.applied) { // rule G3: pages cannot be rolled back
-			n.m.Exit(fmt.Errorf("%w: the pages of group %d include %v, which epoch %d annuls", ErrDiverged, s.group, s.applied, m.Epoch))
-		}
 		s.epoch = m.Epoch
-		s.install(m.History)
+		if err := s.install(m.History); err != nil {
+			n.m.Exit(err)
+		}
 		s.tail, s.told = 0, false // they may be annulled
 	}
 	s.vdl = max(s.vdl, m.VDL)

@@ -108,6 +108,12 @@ func (s Scenario) singleVariants() (all []run.Variant) {
 	return all
 }
 
+// isRisky is the database's run.Wording.IsRisky. Seeds draw only safe layouts, such as quorums that overlap.
+func (s Scenario) isRisky(kv faults.KV) bool {
+	isOtherLayout := func(d faults.Dim) bool { return d.Key == kv.Key && !slices.Contains(d.Values, kv.Value) }
+	return slices.Contains(slices.Concat(s.design.Variants...), kv) || slices.ContainsFunc(s.layouts, isOtherLayout)
+}
+
 // variantKeys returns the settings on which the design's guarantees depend.
 func (s Scenario) variantKeys() (keys []string) {
 	for _, kv := range slices.Concat(s.design.Variants...) {

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -34,8 +35,9 @@ func (s Scenario) Harness() run.Scenario {
 		return sc
 	}
 	sc.Patience, sc.Tuner, sc.HasPages = s.spec().Patience(), tuner{s}, true
-	sc.Guarantees, sc.FixLoad, sc.StallingSettings = s.guaranteeNames, s.fixLoad, s.stallingSettings
-	sc.Variants = s.singleVariants()
+	sc.Guarantees, sc.FixLoad = s.guaranteeNames, s.fixLoad
+	sc.Variants, sc.IsRisky = s.singleVariants(), s.isRisky
+	sc.BudgetWith = func(config []faults.KV) faults.Budget { return *cmp.Or(s.SpaceWith(config).Budget, &s.Budget) }
 	if s.steps == nil {
 		sc.TearingPlans = s.tearingPlans
 	}

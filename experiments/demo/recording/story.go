@@ -32,7 +32,7 @@ func PageKey(id page.ID) string {
 // Tell fills Story with what "tornpage run" prints. Causes need reruns, which can take many times as long as the run.
 func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 	if withCauses {
-		r.reruns, _ = rerun.Attribute(context.Background(), sc.Harness(), r.measured, 1, func() {}) // after an error, the statements name no causes
+		r.reruns = rerun.Attribute(context.Background(), sc.Harness(), r.measured, 1, func() {})
 	}
 	if !r.measured.Worst().Green() {
 		r.tellFailure(sc, withCauses)

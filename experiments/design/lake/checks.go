@@ -13,7 +13,6 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
-	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 )
 
@@ -110,16 +109,6 @@ func (c *checker) fail(check string, id lake.TimelineID, format string, args ...
 	c.checks[check].FailWith(checkers.Evidence{TimedOut: check == checkCopies}, "on timeline %d, %s", id, fmt.Sprintf(format, args...))
 }
 
-// failLoss is like fail for committed WAL that another compute replaces. With an unsafe quorum it ends the run
-// with that loss: readers would go on to splice the two logs, and then fail assertions that only show it.
-func (c *checker) failLoss(check string, id lake.TimelineID, format string, args ...any) {
-	if q := c.cfg.Quorum; 2*q.Size <= q.Members {
-		what := fmt.Sprintf("timeline %d lost committed WAL: %s", id, fmt.Sprintf(format, args...))
-		panic(run.Violation{Check: "durable", What: what})
-	}
-	c.fail(check, id, format, args...)
-}
-
 // failPage is like fail for a page that differs from the page oracle's, and keeps
 // the evidence of the oracle's verdict.
 func (c *checker) failPage(check string, id lake.TimelineID, prefix string, found checkers.Verdict) {
@@ -142,7 +131,7 @@ func (c *checker) elected(id lake.TimelineID, term uint64, start wal.LSN) {
 	l := c.log(id)
 	for _, other := range l.terms {
 		if other.term <= term && other.committed > start {
-			c.failLoss(checkElections, id, "term %d starts at %v, but term %d had committed up to %v", term, start, other.term, other.committed)
+			c.fail(checkElections, id, "term %d starts at %v, but term %d had committed up to %v", term, start, other.term, other.committed)
 		} else if other.term == term {
 			c.fail(checkElections, id, "two computes won term %d", term)
 		}
@@ -156,7 +145,7 @@ func (c *checker) committed(id lake.TimelineID, term uint64, from wal.LSN, recor
 		if other.term == term {
 			l.terms[i].committed = end
 		} else if other.term > term && end > other.start {
-			c.failLoss(checkElections, id, "term %d committed up to %v after term %d had started at %v", term, end, other.term, other.start)
+			c.fail(checkElections, id, "term %d committed up to %v after term %d had started at %v", term, end, other.term, other.start)
 		}
 	}
 	if end > l.commitLSN {
@@ -194,7 +183,7 @@ func (c *checker) matchRecords(who string, id lake.TimelineID, lsn wal.LSN, reco
 				c.routeRecord(id, lsn, records[:length])
 			}
 		} else if first != sum {
-			c.failLoss(checkLogs, id, "%s committed a record with checksum %08x at %v, where one with %08x was committed before", who, sum, lsn, first)
+			c.fail(checkLogs, id, "%s committed a record with checksum %08x at %v, where one with %08x was committed before", who, sum, lsn, first)
 		}
 		lsn, records = lsn+wal.LSN(padded), records[padded:]
 	}

@@ -14,8 +14,6 @@
 // and lake.zombie delays notifying a shard's old owner. lake.store-errors loses single
 // replies of the object store. Seeds draw all four settings.
 //
-// If lake.quorum is no majority, a run ends as soon as committed WAL is lost, and breaks durable.
-//
 // The check service times commits, except while a spare joins. It never judges page
 // reads, because no other pageserver can answer for a shard.
 //

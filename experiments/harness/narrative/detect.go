@@ -17,9 +17,8 @@ type Run struct {
 	Passed   bool // the final audit has finished, and every check holds
 	Durable  bool // one of those checks looked for lost commits
 
-	UnsafeSettings func() []string // those of the plan that weaken a guarantee or turn off a safeguard
-	ClientName     func(worker int) string
-	IsServer       func(process string) bool
+	ClientName func(worker int) string
+	IsServer   func(process string) bool
 }
 
 // facts is what every detector, and the writer, derives from a run alike.
@@ -118,7 +117,7 @@ func (f *Findings) Harms() (harms []*Episode) {
 		add(flow.stopping, flow.slowing)
 	}
 	if f.lost != nil {
-		add(f.lost.reported.finding, f.lost.unreported.finding)
+		add(f.lost.reported.finding, f.lost.unreported.finding, f.lost.allowed)
 	}
 	if f.failovers != nil {
 		add(f.failovers.Finding)

@@ -17,7 +17,8 @@
 //
 // An episode is clearly smaller in a rerun if a stall is half as long there, or is shorter by 50 ms and 5%, if a quarter of the events remain,
 // or if one of the servers that a statement names lacks the event.
-// A statement says "because of" only if each of its episodes has a Cause, without whose steps at most half of the episode remains.
+// A statement says "because of" only for a Cause without which at most half of the episode remains. Steps and settings face the same
+// test. If its episodes have different causes, it says "partly". It also says where reruns did not decide.
 //
 // # Writes
 //

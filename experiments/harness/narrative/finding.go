@@ -2,7 +2,7 @@ package narrative
 
 import (
 	"cmp"
-	"reflect"
+	"math"
 	"slices"
 	"time"
 )
@@ -15,7 +15,8 @@ type Finding struct {
 	spans    []span // its occurrences
 	isLength bool   // its size is a duration, and not a count
 
-	parts []string // if several servers had the event: the name of each one's own finding
+	parts  []string // if several servers had the event: the name of each one's own finding
+	reason string   // of an exit: the name under which a run notes that it had this error
 }
 
 // Episode is occurrences of a Finding that follow each other closely, with no new fault among them.
@@ -30,15 +31,28 @@ type Episode struct {
 	finding *Finding
 }
 
-// Cause has the numbers of the steps on which an Episode depends.
+// Factors are the steps, or the settings, on which an Episode or a failure depends.
+type Factors[T any] struct {
+	Needed    []T  // without any one of these, it disappears or shrinks
+	Spare     []T  // beside those, some of these suffice
+	Enough    int  // how many of the spare ones it takes
+	IsPartial bool // reruns did not decide which others it depends on
+}
+
+// All returns the needed and the spare factors.
+func (f Factors[T]) All() []T { return slices.Concat(f.Needed, f.Spare) }
+
+// Cause has the numbers of steps, and settings as KEY=VALUE.
 type Cause struct {
-	Needed []int // without any one of these, the episode disappears or shrinks
-	Spare  []int // beside those, some of these suffice
-	Enough int   // how many of the spare steps it takes
+	Factors[int]
+	Settings Factors[string]
 }
 
 // Steps returns the needed and the spare steps.
-func (c Cause) Steps() []int { return slices.Concat(c.Needed, c.Spare) }
+func (c Cause) Steps() []int { return c.All() }
+
+// HasFactors reports whether the cause has a step or a setting.
+func (c Cause) HasFactors() bool { return len(c.Steps())+len(c.Settings.All()) > 0 }
 
 // Effects is the findings of a rerun, in the form in which an Episode is sought among them.
 type Effects map[string][]span
@@ -121,21 +135,14 @@ func (f *Finding) episodesWith(spans ...span) []*Episode {
 	})
 }
 
-// causeOf returns the cause of the occurrences in some spans, or nil unless all of them have one.
-func (f *Finding) causeOf(spans ...span) (all *Cause) {
-	for _, e := range f.episodesWith(spans...) {
-		switch {
-		case e.Cause == nil:
-			return nil
-		case all == nil || reflect.DeepEqual(all, e.Cause):
-			all = e.Cause
-		case all.Spare != nil || e.Cause.Spare != nil: // what suffices for one episode need not for all
-			return nil
-		default:
-			all = &Cause{Needed: union(all.Steps(), e.Cause.Needed)}
+// causeOf returns the cause of one occurrence, or nil unless reruns have shown all of its steps.
+func (f *Finding) causeOf(occurrence span) *Cause {
+	for _, e := range f.episodesWith(occurrence) {
+		if e.Cause != nil && e.Cause.Steps() != nil && !e.Cause.IsPartial {
+			return e.Cause
 		}
 	}
-	return all
+	return nil
 }
 
 // occurrencesIn returns the finding's occurrences in a rerun. The same event on another server is not among them.
@@ -166,6 +173,38 @@ func (e *Episode) ShareIn(rerun Effects) float64 {
 	return min(1, float64(size)/float64(e.size))
 }
 
+// ShareWithReasonIn is ShareIn, except that an exit counts only if the rerun has its error too.
+func (e *Episode) ShareWithReasonIn(rerun Effects) float64 {
+	if reason := e.finding.reason; reason != "" && rerun[reason] == nil {
+		return 0
+	}
+	return e.ShareIn(rerun)
+}
+
+// LooseShareIn is ShareIn, except that a single occurrence counts for any number of them.
+func (e *Episode) LooseShareIn(rerun Effects) float64 {
+	if e.finding.isLength || e.finding.parts != nil {
+		return e.ShareIn(rerun)
+	}
+	return math.Ceil(e.ShareIn(rerun))
+}
+
+// ShareAnywhereIn is ShareIn, except that the episode may have moved, or be part of a longer stall.
+func (e *Episode) ShareAnywhereIn(rerun Effects) float64 {
+	occurrences := e.finding.occurrencesIn(rerun)
+	if !e.finding.isLength {
+		return max(min(float64(len(occurrences))/float64(len(e.finding.spans)), 1), e.ShareIn(rerun))
+	}
+
+	var length time.Duration
+	for _, s := range occurrences {
+		if s.overlaps(e.span) {
+			length += s.length()
+		}
+	}
+	return max(min(float64(length)/float64(max(e.size, 1)), 1), e.ShareIn(rerun))
+}
+
 // RemainderIn is ShareIn, except that it compares only the longest occurrences of a stall or a slowdown. Many short stalls are no long one.
 func (e *Episode) RemainderIn(rerun Effects) float64 {
 	if !e.finding.isLength {
@@ -193,6 +232,9 @@ func (e *Episode) Margin() float64 {
 
 // StepsUntil returns the removable steps that began before an episode ended. A later one cannot be its cause.
 func (f *Findings) StepsUntil(e *Episode) []int {
+	if f.lost != nil && e.finding == f.lost.allowed { // only settings can allow a loss
+		return nil
+	}
 	return slices.DeleteFunc(f.RemovableSteps(), func(number int) bool {
 		return slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Number == number && s.From > e.to })
 	})

@@ -7,7 +7,10 @@ import (
 )
 
 // lostCommits are the commits that recoveries discarded: those that the design reports, and the others.
-type lostCommits struct{ reported, unreported losses }
+type lostCommits struct {
+	reported, unreported losses
+	allowed              *Finding // that the design reports any loss at all, however small; may be nil
+}
 
 // losses are the rollbacks that lost commits before the final power cut, and those that did so in it.
 type losses struct {
@@ -20,7 +23,12 @@ func (d *detector) findLostCommits() *lostCommits {
 	if d.Rollbacks.Commits() == 0 && unreported == nil {
 		return nil
 	}
-	return &lostCommits{d.sortLosses("lost", d.Rollbacks), d.sortLosses("lost unreported", unreported)}
+
+	l := &lostCommits{reported: d.sortLosses("lost", d.Rollbacks), unreported: d.sortLosses("lost unreported", unreported)}
+	if d.Log != nil && d.Passed && unreported == nil {
+		l.allowed = d.count("allowed loss", []span{{}})
+	}
+	return l
 }
 
 func (d *detector) sortLosses(name string, rs checkers.Rollbacks) (l losses) {

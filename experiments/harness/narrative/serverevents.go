@@ -23,6 +23,7 @@ type serverEvent struct {
 	restart time.Duration // the last one; 0 if the servers did not stop
 	finding *Finding      // nil if a step did it
 
+	isSpread    bool // its times, or its restarts, differ
 	isError     bool // the reason is a server's error
 	isEssential bool // the design wants it among the highlights
 }
@@ -38,12 +39,26 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 			return
 		}
 
+		// A line counts the repetitions of one server, or names the servers that did the same at the same time.
+		// A generated plan has too many events for that, so its lines count those of all servers.
+		isSimultaneous := func(other *serverEvent) bool {
+			return !other.isSpread && formatTime(other.times[0].from) == formatTime(at) && formatTime(other.restart) == formatTime(e.restart)
+		}
 		i := slices.IndexFunc(all, func(other *serverEvent) bool {
-			isOneLine := other.step == e.step || len(d.Steps) > MaxRerunSteps
-			return isOneLine && other.what == e.what && (other.reason == e.reason || slices.Equal(other.servers, []string{server}))
+			isLarge, isAlone := len(d.Steps) > MaxRerunSteps, slices.Equal(other.servers, []string{server})
+			switch {
+			case other.what != e.what, other.step != e.step && !isLarge:
+				return false
+			case isAlone:
+				return other.reason == e.reason || e.isError
+			}
+			endsAlike := (other.restart >= d.cutAt) == (e.restart >= d.cutAt)
+			return other.reason == e.reason && (isSimultaneous(other) || isLarge && endsAlike)
 		})
 		if i < 0 {
 			i, all = len(all), append(all, &e)
+		} else if !isSimultaneous(all[i]) {
+			all[i].isSpread = true
 		}
 		known := all[i]
 		known.servers, known.restart = union(known.servers, []string{server}), max(known.restart, e.restart)
@@ -78,8 +93,8 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 	return all
 }
 
-// observeEvent returns the finding that reruns must repeat. The same servers must have the event again.
-// The reason may differ: one torn page fails a checksum under one seed, and redo under another.
+// observeEvent returns the finding that reruns must repeat. The same servers must have the event again, and
+// if possible for the same reason. That may differ: one torn page fails a checksum under one seed, and redo under another.
 func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Finding) {
 	timesOf := func(server string) (spans []span) {
 		for _, other := range all {
@@ -104,6 +119,10 @@ func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Findin
 	if len(parts) > 1 {
 		own = d.count(e.what, spans)
 		own.parts = parts
+	}
+	if e.isError {
+		own.reason = "error: " + digits.ReplaceAllString(e.reason, "")
+		d.effects[own.reason] = e.times
 	}
 	return own
 }

@@ -75,31 +75,91 @@ func (w *writer) locate(s *Statement, f *Finding, spans []span) string {
 }
 
 // explain returns a clause such as `, because of "kill db"` for the occurrences of a finding in some spans,
-// and adds the steps to s. It returns "" unless reruns have shown the causes of all those occurrences.
+// and adds the steps to s. It returns "" unless reruns were made for all those occurrences.
 func (w *writer) explain(s *Statement, f *Finding, spans ...span) string {
-	cause := f.causeOf(spans...)
-	if cause == nil {
-		return ""
+	var causes, briefCauses []string
+	var steps []int
+	isPartial, isComplete := false, true
+	for _, e := range f.episodesWith(spans...) {
+		if e.Cause == nil {
+			return ""
+		}
+		isPartial, isComplete = isPartial || e.Cause.IsPartial, isComplete && e.Cause.HasFactors()
+		if parts := w.DescribeCause(*e.Cause); parts != nil {
+			causes = union(causes, []string{"because of " + strings.Join(parts, ", with ")})
+			briefCauses = union(briefCauses, []string{"because of " + parts[0]})
+			steps = union(steps, e.Cause.Steps())
+		}
 	}
-	s.Causes = union(s.Causes, actionsOf(w.stepsOf(cause.Steps())))
-	return ", because of " + w.DescribeCause(*cause)
+	s.Causes = union(s.Causes, actionsOf(w.stepsOf(steps)))
+
+	if len(causes) > 1 { // the settings of each would make the sentence unreadable
+		causes = briefCauses
+	}
+
+	text := ""
+	if len(causes) == 1 && isComplete {
+		text = ", " + causes[0]
+	} else if causes != nil {
+		text = ", partly " + strings.Join(causes, ", and partly ")
+	}
+
+	switch {
+	case isPartial && text == "":
+		text = " (reruns did not decide why)"
+	case isPartial:
+		text += " (reruns did not decide what else it takes)"
+	}
+	if f.isLength {
+		text += w.describeLateRestart(hull(spans), steps)
+	}
+	return text
 }
 
-// DescribeCause quotes the steps of a cause, which must have some.
-func (r *Record) DescribeCause(c Cause) string {
-	needed, spare := format.List(r.quoteSteps(r.stepsOf(c.Needed))), format.List(r.quoteSteps(r.stepsOf(c.Spare)))
+// describeLateRestart names the fault for whose end a server waited during most of a span. Reruns cannot
+// show that, because they keep servers down for as long as the original run did.
+func (w *writer) describeLateRestart(s span, named []int) string {
+	for _, o := range w.outages {
+		endsIt := func(step Step) bool { return step.EndEvent != 0 && step.To == o.to }
+		isNamed := slices.ContainsFunc(w.stepsOf(named), endsIt)
+		if i := slices.IndexFunc(w.faults, endsIt); i >= 0 && !isNamed && o.Reason != nil && o.overlap(s) > s.length()/2 {
+			return fmt.Sprintf("; %s had exited, and the run restarted it only when %s ended", o.Process, w.quoteSteps(w.faults[i : i+1])[0])
+		}
+	}
+	return ""
+}
+
+// DescribeCause returns a phrase for the steps of a cause, and one for its settings, as far as it has any.
+func (r *Record) DescribeCause(c Cause) (phrases []string) {
+	if c.Steps() != nil {
+		phrases = append(phrases, describeFactors(Factors[string]{Needed: r.QuoteSteps(c.Needed), Spare: r.QuoteSteps(c.Spare), Enough: c.Enough}))
+	}
+	if n := len(c.Settings.All()); n == 1 {
+		phrases = append(phrases, "the setting "+describeFactors(c.Settings))
+	} else if n > 1 {
+		phrases = append(phrases, "the settings "+describeFactors(c.Settings))
+	}
+	return phrases
+}
+
+// describeFactors has the one rule for all reports: a plain list is needed together, and any other says what suffices.
+func describeFactors(f Factors[string]) string {
+	needed, spare := format.List(f.Needed), format.List(f.Spare)
 	switch {
-	case c.Spare == nil:
+	case f.Spare == nil:
 		return needed
-	case c.Needed != nil && c.Enough == 1:
+	case f.Needed != nil && f.Enough == 1:
 		return needed + " together with any one of " + spare
-	case c.Needed != nil:
+	case f.Needed != nil:
 		return needed + " together with some of " + spare
-	case c.Enough > 1:
-		return fmt.Sprintf("%s, of which %d suffice", spare, c.Enough)
+	case f.Enough > 1:
+		return fmt.Sprintf("%s, of which %d suffice", spare, f.Enough)
 	}
 	return spare + ", each of which suffices"
 }
+
+// QuoteSteps quotes the actions of the steps with some numbers.
+func (r *Record) QuoteSteps(numbers []int) []string { return r.quoteSteps(r.stepsOf(numbers)) }
 
 func (r *Record) stepsOf(numbers []int) []Step {
 	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool { return !slices.Contains(numbers, s.Number) })

@@ -32,8 +32,8 @@ func (w *writer) groupByCause(f *Finding) (groups [][]span) {
 	var keys []string
 	for _, s := range slices.SortedStableFunc(slices.Values(f.spans), func(a, b span) int { return cmp.Compare(b.length(), a.length()) }) {
 		key := w.explain(&Statement{}, f, s)
-		if key == "" && len(w.Steps) <= MaxRerunSteps {
-			key = fmt.Sprint(w.activeIn(f.episodesWith(s)[0].span))
+		if f.causeOf(s) == nil && len(w.Steps) <= MaxRerunSteps {
+			key += fmt.Sprint(w.activeIn(f.episodesWith(s)[0].span))
 		}
 		if !slices.Contains(keys, key) {
 			keys, groups = append(keys, key), append(groups, nil)
@@ -307,7 +307,11 @@ func (w *writer) writeLostCommits() {
 		s.Numbers["beyond_recovered_wal"] = int64(n)
 		clauses = append(clauses, w.describeLosses(l.unreported, "acknowledged commit", &s)...)
 	} else if w.Passed {
-		clauses = append(clauses, strings.TrimSuffix("the design allows this with "+format.List(w.UnsafeSettings()), " with "))
+		text := "the design allows this"
+		if l.allowed != nil && l.allowed.Episodes[0].Cause != nil && l.allowed.Episodes[0].Cause.HasFactors() {
+			text += " with " + describeFactors(l.allowed.Episodes[0].Cause.Settings)
+		}
+		clauses = append(clauses, text)
 	}
 	w.highlight(s, clauses...)
 }

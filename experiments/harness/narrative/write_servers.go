@@ -60,13 +60,14 @@ func (w *writer) writeServerEvents() {
 
 // endsAtHorizon reports whether the plan left some servers down. Without a word on that, the outage would seem to end by itself.
 func (w *writer) endsAtHorizon(e *serverEvent) bool {
-	return e.step != 0 && w.Horizon > 0 && e.restart == w.Horizon
+	isLeftDown := func(s Step) bool { return s.Number == e.step && (s.EndEvent == 0 || s.To > w.Horizon) }
+	return w.Horizon > 0 && e.restart == w.Horizon && slices.ContainsFunc(w.Steps, isLeftDown)
 }
 
 func (w *writer) describeEvent(e *serverEvent) Statement {
 	whole := hull(e.times)
 	s := Statement{Kind: ServerEvents, From: whole.from, To: whole.to, Numbers: Numbers{"events": int64(len(e.times))}}
-	text, isRepeated := format.List(e.servers)+" "+e.what, len(e.times) > len(e.servers)
+	text, isRepeated := format.List(e.servers)+" "+e.what, e.isSpread || len(e.times) > len(e.servers)
 	if isRepeated {
 		text += " " + format.Plural(len(e.times), "time")
 	}

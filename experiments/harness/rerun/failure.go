@@ -69,10 +69,29 @@ func (r *Reruns) Failure(ofStep bool) Effect {
 		isAlike := operationKind.ReplaceAllString(o.where, "") == operationKind.ReplaceAllString(want.where, "")
 		return o.Same(want.Breach) && (isAlike || isEarlier) && !(ofStep && o.Postpones(want))
 	})
+
+	// One defect can show in many words, and each of them may be rare.
+	broken := brokenChecks(r.original)
+	e.loosely = r.EffectIf(func(o *Outcome) bool {
+		return len(except(broken, o.BrokenChecks...)) < len(broken) && !(ofStep && o.Postpones(want))
+	}).Share
+
 	if e.mayFork = ofStep; ofStep {
-		e.Seeds = min(e.Seeds, 30)
+		e.Seeds = min(e.Seeds, FewSeeds)
 	}
 	return e
+}
+
+// FewSeeds bounds the seeds of the tests that are made for each step or setting of a plan.
+const FewSeeds = 30
+
+func brokenChecks(m *run.Traced) (names []string) {
+	for _, v := range m.Checks() {
+		if v.Result == checkers.Broken {
+			names = append(names, v.Check)
+		}
+	}
+	return names
 }
 
 // EffectIf returns an effect that a rerun has or lacks as a whole. It may be rare, so it gets as many seeds as a few seconds allow.

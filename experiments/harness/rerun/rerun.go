@@ -8,7 +8,6 @@
 package rerun
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -33,6 +32,7 @@ type Outcome struct {
 	Failure
 	Plan            faults.Plan
 	OnlyUnavailable bool // as in run.Result
+	BrokenChecks    []string
 	Effects         narrative.Effects
 }
 
@@ -42,9 +42,13 @@ type Effect struct {
 	Margin float64                // a share that is smaller by this much is clearly smaller
 	Seeds  int                    // the most other seeds that are tried
 
-	skipped int    // other seeds that the test passes over
-	mayFork bool   // if it is too rare under other seeds, they are tried again from the step on
-	forkAt  uint64 // the event up to which they then repeat the original run
+	// loosely, if set, replaces Share where that does not decide. It also accepts the effect in other words.
+	loosely func(*Outcome) float64
+
+	extraSeeds int    // that must agree, beyond those that isEnough asks for
+	skipped    int    // other seeds that the test passes over
+	mayFork    bool   // if it is too rare under other seeds, they are tried again from the step on
+	forkAt     uint64 // the event up to which they then repeat the original run
 }
 
 // leastShare is the share up to which a rerun lacks an effect.
@@ -67,12 +71,12 @@ func (e Effect) exceeds(a, b float64) bool {
 
 // Reruns repeats one run with changes, and makes no rerun twice. It is not safe for concurrent use.
 type Reruns struct {
+	scenario run.Scenario // only set by Of
 	original *run.Traced
 	plan     faults.Plan
 	try      func(faults.Plan) (*run.Traced, error)
 	ran      func()              // is called after each rerun
 	outcomes map[string]*Outcome // by the plan's text; nil if the rerun failed
-	err      error
 }
 
 // New returns the reruns of a plan, whose own run is original. try makes one rerun.
@@ -82,11 +86,19 @@ func New(original *run.Traced, p faults.Plan, try func(faults.Plan) (*run.Traced
 
 // Of returns the reruns of a run. Their clients work, and their servers stay down, for as long as in that run.
 func Of(ctx context.Context, sc run.Scenario, m *run.Traced) *Reruns {
-	return New(m, m.Plan, func(p faults.Plan) (*run.Traced, error) { return m.Repeat(ctx, sc, p) })
+	r := New(m, m.Plan, func(p faults.Plan) (*run.Traced, error) { return m.Repeat(ctx, sc, p) })
+	r.scenario = sc
+	return r
 }
 
 // Without returns the plan without some steps, which count from 1. It keeps the settings that the whole plan implies.
 func (r *Reruns) Without(steps ...int) faults.Plan { return r.original.Without(r.plan, steps...) }
+
+// WithoutSettings returns the plan without some of its suspect settings.
+func (r *Reruns) WithoutSettings(settings ...string) faults.Plan {
+	p, _ := r.scenario.Undo(r.Without(), settings...)
+	return p
+}
 
 // Outcome returns that of a plan, or nil if it could not be run.
 func (r *Reruns) Outcome(p faults.Plan) *Outcome {
@@ -98,18 +110,18 @@ func (r *Reruns) Outcome(p faults.Plan) *Outcome {
 func (r *Reruns) prefetch(cores int, plans ...faults.Plan) {
 	var group sync.WaitGroup // errgroup would add a module to the go.mod of every user's test
 	slots := make(chan struct{}, max(cores, 1))
-	outcomes, errs := make([]*Outcome, len(plans)), make([]error, len(plans))
+	outcomes := make([]*Outcome, len(plans))
 
 	for i, p := range plans {
 		var isKnown bool
 		switch outcomes[i], isKnown = r.outcomes[keyOf(p)]; {
 		case isKnown:
 		case cores <= 1: // a user's test may fail or panic only on its own goroutine
-			outcomes[i], errs[i] = r.run(p)
+			outcomes[i] = r.run(p)
 		default:
 			slots <- struct{}{}
 			group.Go(func() {
-				outcomes[i], errs[i] = r.run(p)
+				outcomes[i] = r.run(p)
 				<-slots
 			})
 		}
@@ -117,17 +129,18 @@ func (r *Reruns) prefetch(cores int, plans ...faults.Plan) {
 	group.Wait()
 
 	for i, p := range plans {
-		r.outcomes[keyOf(p)], r.err = outcomes[i], cmp.Or(r.err, errs[i])
+		r.outcomes[keyOf(p)] = outcomes[i]
 	}
 }
 
-func (r *Reruns) run(p faults.Plan) (*Outcome, error) {
+// run returns nil for a plan that cannot run, as when a step names a node that only a setting had added.
+func (r *Reruns) run(p faults.Plan) *Outcome {
 	defer r.ran()
 	m, err := r.try(p)
 	if err != nil {
-		return nil, err
+		return nil
 	}
-	return &Outcome{FailureOf(m), p, m.OnlyUnavailable, r.original.EffectsOf(m)}, nil
+	return &Outcome{FailureOf(m), p, m.OnlyUnavailable, brokenChecks(m), r.original.EffectsOf(m)}
 }
 
 func keyOf(p faults.Plan) string {
@@ -142,12 +155,22 @@ func isEnough(count, seeds int) bool { return count >= min(3+seeds-count, 6) }
 // Needs is the paired test. It reports whether an effect is clearly smaller in a changed plan, under the plan's own seed
 // and under enough others, and is larger under none. With NotNeeded, it also returns a rerun of the changed plan that has the effect.
 func (r *Reruns) Needs(changed faults.Plan, e Effect) (Answer, *Outcome) {
-	whole := r.Without()
-	answer, outcome := r.compare(whole, changed, e)
-	if _, isFork := faults.Lookup(whole.Config, "fork.event"); answer != Unknown || !e.mayFork || isFork {
-		return answer, outcome
-	}
+	return r.decide(r.Without(), changed, e)
+}
 
+// decide is Needs for any plan that has the effect under the own seed. It goes on to weaker tests while the effect is too rare.
+func (r *Reruns) decide(whole, changed faults.Plan, e Effect) (Answer, *Outcome) {
+	answer, outcome := r.compare(whole, changed, e)
+	if _, isFork := faults.Lookup(whole.Config, "fork.event"); answer == Unknown && e.mayFork && !isFork {
+		answer, outcome = r.compareForks(whole, changed, e)
+	}
+	if e.Share = e.loosely; answer == Unknown && e.Share != nil {
+		return r.compare(whole, changed, e)
+	}
+	return answer, outcome
+}
+
+func (r *Reruns) compareForks(whole, changed faults.Plan, e Effect) (Answer, *Outcome) {
 	// A shrunk plan is tuned to its seed. Up to the first step that is left out, both plans have the same run, so that part can stay.
 	e.forkAt = r.original.Events
 	for i, step := range r.original.Effects[:min(len(r.original.Effects), len(whole.Steps))] {
@@ -162,7 +185,7 @@ func (r *Reruns) Needs(changed faults.Plan, e Effect) (Answer, *Outcome) {
 	return r.compare(whole, changed, e)
 }
 
-// compare is Needs for any plan that has the effect under the own seed.
+// compare runs the pairs of one test.
 func (r *Reruns) compare(whole, changed faults.Plan, e Effect) (Answer, *Outcome) {
 	// The own seed was chosen because it has the effect, so it can only refute.
 	own := r.Outcome(changed)
@@ -188,7 +211,7 @@ func (r *Reruns) compare(whole, changed faults.Plan, e Effect) (Answer, *Outcome
 		if e.exceeds(e.Share(without), e.Share(with)) || remains > smaller+1 {
 			return NotNeeded, without
 		}
-		if isEnough(smaller, seeds) {
+		if isEnough(smaller-e.extraSeeds, seeds-e.extraSeeds) {
 			return Needed, nil
 		}
 	}

@@ -1,7 +1,6 @@
 package rerun
 
 import (
-	"cmp"
 	"errors"
 	"math/rand/v2"
 	"strings"
@@ -79,7 +78,7 @@ func TestIrrelevantStepSeldomWins(t *testing.T) {
 }
 
 func TestFindCause(t *testing.T) {
-	for sets, want := range map[string]narrative.Cause{ // each set of kills suffices
+	for sets, want := range map[string]narrative.Factors[int]{ // each set of kills suffices
 		"":         {},
 		"ac":       {Needed: []int{1, 3}},
 		"a c":      {Spare: []int{1, 3}, Enough: 1},
@@ -92,8 +91,9 @@ func TestFindCause(t *testing.T) {
 			}
 			return fails
 		})
-		cause := cmp.Or(reruns.findCause(effect, []int{1, 2, 3, 4}), &narrative.Cause{})
-		require.Equal(t, sets == "", len(cause.Steps()) == 0, sets)
+		cause := findFactors(reruns, effect, []int{1, 2, 3, 4}, reruns.Without)
+		require.Equal(t, sets == "", len(cause.All()) == 0, sets)
+		require.False(t, cause.IsPartial, sets)
 		require.ElementsMatch(t, want.Needed, cause.Needed, sets)
 		require.ElementsMatch(t, want.Spare, cause.Spare, sets)
 		require.Equal(t, want.Enough, cause.Enough, sets)
@@ -109,5 +109,5 @@ func TestFailedRerunProvesNothing(t *testing.T) {
 
 	answer, _ := reruns.Needs(reruns.Without(1), effect)
 	require.Equal(t, Unknown, answer)
-	require.Equal(t, broken, reruns.err)
+	require.Equal(t, narrative.Factors[int]{IsPartial: true}, findFactors(reruns, effect, []int{1}, reruns.Without))
 }

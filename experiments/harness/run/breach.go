@@ -85,13 +85,13 @@ type Counterfactual struct {
 	Step int
 	// Idle says that this step affected no disk call or message in the failing run.
 	Idle bool
-	// Postpones says that without this step, runs fail only after the final power cut, although the plan
-	// fails before it. The step has then caused this failure, even if the final power cut can replace it.
-	Postpones bool
+	// Averts says that the paired test has shown the failure to need what the change left out, although the run still fails:
+	// only after the final power cut, which can replace almost any crash, or with a stall in place of wrong data.
+	Averts bool
 	// PreventsTears says that the change lets no page tear. It is a diagnosis, and no remedy.
 	PreventsTears bool
-	// Unsafe is the setting that the change corrected, if that turned off a safeguard or a guarantee.
-	Unsafe faults.KV
+	// Setting is the one that the change has undone, as KEY=VALUE.
+	Setting string
 }
 
 // Decisive reports whether the change left out a fault that took effect and that

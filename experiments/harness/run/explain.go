@@ -29,7 +29,13 @@ func (m *Traced) Checks() []checkers.Verdict {
 	for i, v := range vs {
 		vs[i] = m.withContext(v)
 	}
+
+	// After a broken rule, a panic or a wrong page is one more consequence, and what the clients saw matters most.
+	_, hasBrokenRule := m.FirstBrokenRule()
 	rank := func(v checkers.Verdict) int {
+		if hasBrokenRule && v.Result == checkers.Broken && LookUpCheck(v.Check).Class == Data {
+			return rankOf(v.Check) - len(rankedChecks) - 2
+		}
 		if m.TooSlow && v.Check == "progress" { // it says why the other checks are undecided
 			return -1
 		}
@@ -43,6 +49,21 @@ func (m *Traced) Checks() []checkers.Verdict {
 		return cmp.Or(cmp.Compare(badness[a.Result], badness[b.Result]), cmp.Compare(rank(a), rank(b)))
 	})
 	return m.withTornPage(m.Evidence.Interpret(vs, m.Failure == nil))
+}
+
+// FirstBrokenRule returns the verdict on the rule of the design that broke at the earliest event, if any did.
+// Damage that only a later read or the audit finds is not among them, nor is a repair that took too long.
+func (m *Traced) FirstBrokenRule() (first checkers.Verdict, found bool) {
+	for _, v := range m.Verdicts {
+		check := LookUpCheck(v.Check)
+		isUsersRule := check.Class == 0 && m.scenario.HasPages
+		isRule := check.Class == DesignRule && !check.Is(needsAudit) || isUsersRule
+		hasEvent := v.Result == checkers.Broken && v.Evidence.Event > 0 && !v.Evidence.TimedOut
+		if isRule && hasEvent && (!found || v.Evidence.Event < first.Evidence.Event) {
+			first, found = v, true
+		}
+	}
+	return first, found
 }
 
 // Worst is the first of Checks.
@@ -64,11 +85,10 @@ func HasSQLDetails(check string) bool { return LookUpCheck(check).Is(hasSQL) }
 
 // Explain says in at most MaxLines lines, or more for SQL statements, what broke:
 // the check and operation in words, the last faults before it, and how to see it again. file is where the
-// plan is, more what else was found out, in lines that get room. It is empty for a
-// run that is green.
+// plan is. It is empty for a run that is green.
 //
 // It needs no rerun, and so serves long, measured and interrupted runs. Package story explains all others.
-func (m *Traced) Explain(file string, more ...string) []string {
+func (m *Traced) Explain(file string) []string {
 	vs := m.Checks()
 	v := vs[0]
 	if v.Green() {
@@ -103,13 +123,10 @@ func (m *Traced) Explain(file string, more ...string) []string {
 	if m.Beyond != "" {
 		lines = append(lines, "  the plan exceeds what the design tolerates: "+m.Beyond)
 	}
-	story := m.timeline(v, max(0, MaxLines-headAndTails-len(lines)-len(more)+2))
+	story := m.timeline(v, max(0, MaxLines-headAndTails-len(lines)+2))
 	if len(story) > 0 {
 		lines = append(lines, "  timeline (event, time):")
 		lines = append(lines, story...)
-	}
-	for _, l := range more {
-		lines = append(lines, "  "+l)
 	}
 	replay := len(lines) // a truncated command would not work
 	lines = append(lines,

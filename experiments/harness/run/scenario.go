@@ -13,6 +13,8 @@ import (
 type Scenario struct {
 	Name   string
 	Budget faults.Budget
+	// BudgetWith, if set, returns the budget under some settings.
+	BudgetWith func(config []faults.KV) faults.Budget
 	// Start checks a plan and returns its run, which has no world yet.
 	Start func(faults.Plan, Options) (*Run, error)
 	// Set changes one setting of a plan, on the line that it belongs to, and checks the value.
@@ -122,8 +124,8 @@ type Wording struct {
 	Guarantees func(faults.Plan) (promised, demanded []string)
 	// Variants lists the single settings under which the guarantees differ from the default ones.
 	Variants []Variant
-	// StallingSettings returns the settings because of which a plan stalls even without faults. It costs up to a dozen reruns, and one per setting.
-	StallingSettings func(faults.Plan) []faults.KV
+	// IsRisky reports whether the guarantees may depend on a setting. Reruns test those even if a plan has too many to test all.
+	IsRisky func(faults.KV) bool
 	// SameSettings reports whether two plans configure the system alike.
 	SameSettings func(a, b faults.Plan) bool
 }
@@ -155,7 +157,11 @@ func (s Plans) Plan(seed uint64) faults.Plan {
 
 // BudgetFor returns the faults that the system tolerates under a plan's settings. Those can be more than seeds draw.
 func (s Scenario) BudgetFor(p faults.Plan) faults.Budget {
-	budget := s.Budget.ForPlan(p, s.Space.Profile)
+	budget := s.Budget
+	if s.BudgetWith != nil {
+		budget = s.BudgetWith(p.Config)
+	}
+	budget = budget.ForPlan(p, s.Space.Profile)
 	if s.Guarantees == nil || slices.ContainsFunc(budget.Claims, func(c faults.Claim) bool { return slices.Contains(c.Kinds, faults.KindLose) }) {
 		return budget
 	}

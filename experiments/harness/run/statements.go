@@ -52,7 +52,7 @@ func (m *Traced) narrated() narrative.Run {
 	return narrative.Run{
 		Record: m.Record(), Rollbacks: n.rollbacks, Log: n.log, Verdicts: m.Verdicts,
 		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, foundCommits),
-		UnsafeSettings: m.UnsafeSettings, ClientName: n.clientName, IsServer: n.isServer,
+		ClientName: n.clientName, IsServer: n.isServer,
 	}
 }
 

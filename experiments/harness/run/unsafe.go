@@ -1,8 +1,8 @@
 package run
 
 import (
-	"fmt"
 	"slices"
+	"strings"
 
 	"tornpage/faults"
 )
@@ -14,60 +14,63 @@ var Safeguards = []faults.KV{
 	{Key: "protection", Value: "fpw"}, {Key: "standby.protection", Value: "same"}, {Key: "sync-retry", Value: "off"},
 }
 
-// Corrections returns a plan for each unsafe setting of p, in which that setting is safe. A setting
-// is unsafe if it turns off a safeguard, or if the design promises more without it. A default is unsafe
-// if a variant of the design promises what the plan demands.
-func (sc Scenario) Corrections(p faults.Plan) (all []Counterfactual) {
-	for _, safe := range Safeguards {
-		if value, ok := faults.Lookup(p.Config, safe.Key); ok && value != safe.Value {
-			change := fmt.Sprintf("with %s=%s", safe.Key, safe.Value)
-			all = append(all, Counterfactual{Change: change, Plan: withSetting(p, safe), Unsafe: faults.KV{Key: safe.Key, Value: value}})
+// Sizing are the settings that say which operations there are, and which choices the scheduler makes.
+var Sizing = []string{"clients", "ops", "only", "after", "keys", "sched", "sched.changes", "sched.horizon", "sched.long-stall", "sched.stall", "sched.until"}
+
+// neverCauses are the further settings that only select a schedule, or ask for more checks.
+var neverCauses = []string{"seed.offset", "fork.event", "fork.seed", "fork.steps", "demand"}
+
+// systemParams are the settings of the scenario line that configure the system. The others describe the workload.
+var systemParams = []string{"timeout", "reroute", "client.zone", "table"}
+
+// Suspects returns the settings that may cause what happens in a plan, as KEY=VALUE: those that can risk data, and the others.
+// A default is among the former if a variant of the design promises what the plan demands.
+func (sc Scenario) Suspects(p faults.Plan) (risky, others []string) {
+	params := slices.DeleteFunc(slices.Clone(p.Params), func(kv faults.KV) bool { return !slices.Contains(systemParams, kv.Key) })
+	for _, kv := range slices.Concat(p.Config, params) {
+		safe, isSafeguard := faults.Lookup(Safeguards, kv.Key)
+		isDefault := kv.Value == safe || slices.ContainsFunc(sc.Variants, func(v Variant) bool { return v.Default == kv })
+		switch {
+		case isDefault, slices.Contains(Sizing, kv.Key), slices.Contains(neverCauses, kv.Key):
+		case isSafeguard, sc.IsRisky != nil && sc.IsRisky(kv):
+			risky = append(risky, kv.Key+"="+kv.Value)
+		default:
+			others = append(others, kv.Key+"="+kv.Value)
 		}
 	}
-	if sc.Guarantees == nil {
-		return all
-	}
 
-	_, demanded := sc.Guarantees(p)
-	stricter := []faults.Plan{p}
 	for _, v := range sc.Variants {
-		variant := withSetting(p, v.Other)
-		gained := gainedGuarantees(sc, p, variant)
-		if len(gained) > 0 {
-			stricter = append(stricter, variant)
-		}
-		if slices.ContainsFunc(gained, func(g string) bool { return slices.Contains(demanded, g) }) {
-			all = append(all, Counterfactual{Change: fmt.Sprintf("with %s=%s", v.Other.Key, v.Other.Value), Plan: variant, Unsafe: v.Default})
+		before, demanded := sc.Guarantees(p)
+		after, _ := sc.Guarantees(withSetting(p, v.Other))
+		isGained := func(g string) bool { return slices.Contains(after, g) && !slices.Contains(before, g) }
+		if slices.ContainsFunc(demanded, isGained) {
+			risky = append(risky, v.Default.Key+"="+v.Default.Value)
 		}
 	}
-
-	// A default can void the same guarantee as a setting, and so hide that the setting weakens it.
-	for _, kv := range p.Config {
-		_, safeguard := faults.Lookup(Safeguards, kv.Key)
-		weakens := func(base faults.Plan) bool { return len(gainedGuarantees(sc, base, WithoutSetting(base, kv.Key))) > 0 }
-		if !safeguard && slices.ContainsFunc(stricter, weakens) {
-			all = append(all, Counterfactual{Change: fmt.Sprintf("without %s=%s", kv.Key, kv.Value), Plan: WithoutSetting(p, kv.Key), Unsafe: kv})
-		}
-	}
-	return all
+	return risky, others
 }
 
-// gainedGuarantees returns what the design promises under the changed plan, and not under p.
-func gainedGuarantees(sc Scenario, p, changed faults.Plan) []string {
-	before, _ := sc.Guarantees(p)
-	after, _ := sc.Guarantees(changed)
-	return slices.DeleteFunc(after, func(g string) bool { return slices.Contains(before, g) })
+// Undo returns a plan without some of its Suspects, and the last change in words.
+func (sc Scenario) Undo(p faults.Plan, settings ...string) (_ faults.Plan, change string) {
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, "=")
+		instead, isReplaced := faults.Lookup(Safeguards, key)
+		for _, v := range sc.Variants {
+			if v.Default == (faults.KV{Key: key, Value: value}) {
+				instead, isReplaced = v.Other.Value, true
+			}
+		}
+
+		if isReplaced {
+			p, change = withSetting(p, faults.KV{Key: key, Value: instead}), "with "+key+"="+instead
+		} else {
+			p, change = WithoutSetting(p, key), "without "+setting
+		}
+	}
+	return p, change
 }
 
 func withSetting(p faults.Plan, kv faults.KV) faults.Plan {
 	p.Config = faults.WithValues(p.Config, kv)
 	return p
-}
-
-// UnsafeSettings returns the settings of the run's plan that turn off a safeguard or weaken a guarantee, as KEY=VALUE.
-func (m *Traced) UnsafeSettings() (settings []string) {
-	for _, c := range m.scenario.Corrections(m.Plan) {
-		settings = append(settings, c.Unsafe.Key+"="+c.Unsafe.Value)
-	}
-	return settings
 }

@@ -27,5 +27,5 @@ func (s *search) restored(p faults.Plan) faults.Plan {
 
 // fixed reports whether a setting is never reset to its default.
 func (s *search) fixed(kv faults.KV) bool {
-	return slices.Contains(sizing, kv.Key) || slices.Contains(s.kept.Params, kv) || slices.Contains(s.kept.Config, kv)
+	return slices.Contains(run.Sizing, kv.Key) || slices.Contains(s.kept.Params, kv) || slices.Contains(s.kept.Config, kv)
 }

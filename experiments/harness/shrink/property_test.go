@@ -110,7 +110,7 @@ func TestWhatIsNeededIsFound(t *testing.T) {
 		require.ElementsMatch(t, n.ops, loadOf(r.Plan).ops)
 		require.Zero(t, loadOf(r.Plan).after)
 		require.ElementsMatch(t, n.settings, slices.DeleteFunc(r.Plan.Config, func(kv faults.KV) bool {
-			return slices.Contains(sizing, kv.Key)
+			return slices.Contains(run.Sizing, kv.Key)
 		}))
 		require.LessOrEqual(t, len(r.Plan.Steps), len(n.steps))
 	})

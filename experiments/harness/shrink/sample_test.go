@@ -54,7 +54,7 @@ func TestSlowRunsBlameNoFaultWithoutOtherSeeds(t *testing.T) {
 	sc := toyScenario(t)
 	decisive := func(pauses, tries int) (changes []string) {
 		p, trace := chaoticPlan(sc, pauses)
-		all, err := NeededFaults(sc, p, Options{Tries: tries, Time: time.Hour, Run: trace})
+		all, err := Needed(sc, p, nil, true, Options{Tries: tries, Time: time.Hour, Run: trace})
 		require.NoError(t, err)
 		for _, c := range all {
 			if c.Decisive() {

@@ -84,12 +84,12 @@ func (s *search) incidental() {
 // incidentalSettings does the same for settings, and also for the safeguards that are turned off.
 func (s *search) incidentalSettings() {
 	for _, kv := range slices.Concat(s.plan.Params, s.plan.Config) {
-		if slices.Contains(sizing, kv.Key) || slices.Contains(s.chosen, kv.Key) {
+		if slices.Contains(run.Sizing, kv.Key) || slices.Contains(s.chosen, kv.Key) {
 			continue
 		}
 
-		p, kept := set(withoutSetting(s.plan, kv).Plan, kv.Key, ""), s.kept
-		s.kept = set(withoutSetting(s.kept, kv).Plan, kv.Key, "")
+		p, kept := run.WithoutSetting(s.plan, kv.Key), s.kept
+		s.kept = run.WithoutSetting(s.kept, kv.Key)
 		for n := 0; !s.try(p); n++ {
 			if p.Seed++; n == rolls {
 				s.kept = kept

@@ -41,7 +41,7 @@ type Options struct {
 	CallTriggers func(sc run.Scenario, failed *run.Traced, step int) []faults.Trigger
 	// IsKnown, if set, reports whether the user has excused a failure. A new failure never shrinks into such a one.
 	IsKnown func(*run.Traced) bool
-	// Reruns, if set, makes the reruns of NeededFaults and NeededSettings, and may have some already.
+	// Reruns, if set, makes the reruns of Needed, and may have some already.
 	Reruns *rerun.Reruns
 }
 

@@ -3,6 +3,7 @@ package shrink
 import (
 	"slices"
 
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/faults"
 )
@@ -15,10 +16,6 @@ type Size struct {
 	Settings   int    // beyond those that say which operations there are
 	Events     uint64 // of the run
 }
-
-// sizing are the settings that say which operations there are, and which choices
-// are left to chance: no default is simpler.
-var sizing = []string{"clients", "ops", "only", "after", "keys", "sched", "sched.changes", "sched.horizon", "sched.long-stall", "sched.stall", "sched.until"}
 
 // weight orders plans by how much there is to understand.
 func (z Size) weight() int { return 4*z.Faults + 2*z.Operations + z.Clients + z.Settings }
@@ -44,7 +41,7 @@ func (s *search) sizeOf(p faults.Plan) Size {
 		z.Clients = l.clients
 	}
 	for _, kv := range slices.Concat(p.Params, p.Config) {
-		if !slices.Contains(sizing, kv.Key) {
+		if !slices.Contains(run.Sizing, kv.Key) {
 			z.Settings++
 		}
 	}

@@ -15,18 +15,29 @@ import (
 // fewClients is the most clients that each get a counterfactual.
 const fewClients = 6
 
-// NeededFaults reruns a failing plan without each of its faults, and changes nothing
-// else. The faults that the failure needs come first; see Counterfactual.Decisive.
-func NeededFaults(sc run.Scenario, p faults.Plan, opt Options) ([]run.Counterfactual, error) {
+// Needed reruns a failing plan without each of some settings and, with ofFaults, without each of its
+// faults. It changes nothing else. What the failure needs comes first; see Counterfactual.Decisive.
+func Needed(sc run.Scenario, p faults.Plan, settings []string, ofFaults bool, opt Options) ([]run.Counterfactual, error) {
 	s, done := newSearch(sc, p, opt)
 	defer done()
 	if err := s.begin(p); err != nil {
 		return nil, err
 	}
-	if s.tooLargeToExplain() {
-		return nil, nil
+
+	changes := s.withoutSettings(settings)
+	if ofFaults && !s.tooLargeToExplain() {
+		changes = append(changes, s.withoutFaults()...)
 	}
-	return s.judge(s.withoutFaults()), nil
+	return s.judge(changes), nil
+}
+
+// withoutSettings returns the smallest plan without each of some settings.
+func (s *search) withoutSettings(settings []string) (all []run.Counterfactual) {
+	for _, setting := range settings {
+		p, change := s.sc.Undo(s.best.Without(s.plan), setting)
+		all = append(all, run.Counterfactual{Change: change, Plan: p, Setting: setting})
+	}
+	return all
 }
 
 // tooLargeToExplain reports whether the time is too short to tell which faults are causes, and which only shift the schedule.
@@ -85,19 +96,10 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 	return all
 }
 
-// without runs the smallest plan without each of its faults, with each setting
-// as it should be, and without what each of several clients does.
+// without runs the smallest plan without each of its faults and settings, and without what each of several clients does.
 func (s *search) without() []run.Counterfactual {
-	unsafe := s.sc.Corrections(s.plan)
-
-	var others []run.Counterfactual
-	for _, kv := range s.plan.Config {
-		_, safeguard := faults.Lookup(run.Safeguards, kv.Key)
-		tried := slices.ContainsFunc(unsafe, func(c run.Counterfactual) bool { return c.Unsafe == kv })
-		if !safeguard && !tried && kv.Key != demandKey && !slices.Contains(sizing, kv.Key) {
-			others = append(others, withoutSetting(s.plan, kv))
-		}
-	}
+	risky, settings := s.sc.Suspects(s.plan)
+	others := s.withoutSettings(settings)
 
 	l := loadOf(s.plan)
 	for client := 1; client <= l.clients && s.size().Clients > 1 && s.size().Clients <= fewClients; client++ {
@@ -106,7 +108,7 @@ func (s *search) without() []run.Counterfactual {
 			others = append(others, run.Counterfactual{Change: fmt.Sprintf("without the operations of client %d", client), Plan: s.only(rest)})
 		}
 	}
-	return s.judge(slices.Concat(unsafe, s.withoutFaults(), others))
+	return s.judge(slices.Concat(s.withoutSettings(risky), s.withoutFaults(), others))
 }
 
 var errNoTriesLeft = errors.New("no tries are left")
@@ -132,16 +134,23 @@ func (s *search) judge(changes []run.Counterfactual) []run.Counterfactual {
 	reruns := s.finalReruns()
 	changes = slices.DeleteFunc(changes, func(c run.Counterfactual) bool { return reruns.Outcome(c.Plan) == nil })
 
+	risky, _ := s.sc.Suspects(s.plan)
 	var causal, incidental []run.Counterfactual
 	for _, c := range changes {
 		own := reruns.Outcome(c.Plan)
 		c.Breach = own.Breach
 		postpones := c.Step > 0 && own.Postpones(rerun.FailureOf(s.best))
+		onlyStalls := c.Setting != "" && own.OnlyUnavailable && run.LookUpCheck(s.want.Check).Class == run.Data
 
-		if !c.Idle && (postpones || !rerun.Fails(own)) {
-			switch answer, failing := reruns.Needs(c.Plan, reruns.Failure(c.Step > 0)); {
-			case postpones:
-				c.Postpones = answer == rerun.Needed
+		if !c.Idle && (postpones || onlyStalls || !rerun.Fails(own)) {
+			failure := reruns.Failure(c.Step > 0)
+			if isLikelyCause := c.PreventsTears || slices.Contains(risky, c.Setting); !isLikelyCause {
+				failure.Seeds = min(failure.Seeds, rerun.FewSeeds)
+			}
+
+			switch answer, failing := reruns.Needs(c.Plan, failure); {
+			case postpones || onlyStalls:
+				c.Averts = answer == rerun.Needed
 			case answer == rerun.NotNeeded:
 				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", failing.Plan, failing.Breach
 			case answer == rerun.Unknown:

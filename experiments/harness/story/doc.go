@@ -31,13 +31,13 @@
 // # Causes
 //
 // A story states facts from the run's record, the verdicts of its checks, and a cause. The cause has
-// only what the paired test of package rerun has shown: steps, unsafe settings, and a torn page if the
+// only what the paired test of package rerun has shown: steps, settings, and a torn page if the
 // plan passes once no page can tear. A step counts too if the plan fails without it only after the final
 // power cut. For a plan that was not shrunk, those reruns are made only up to 8 faults and 2 million events.
 //
 // # The timeline
 //
-// The timeline is that of the run's record up to the failure, with the operations that the verdict names.
+// The timeline is that of the run's record up to the failure, with the operations that the verdict names and the first broken rule.
 // For a user's own servers it has every signal, crash and restart, up to 40. It also has the three rarest
 // marks before the failure, and the last three different log lines. The last disk error of each kind counts as a rare mark.
 //

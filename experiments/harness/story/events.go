@@ -43,7 +43,7 @@ const (
 // events chooses what is told, in order.
 func (w *watch) events(c cause, delayEvents []uint64) []telling {
 	operations := w.operations()
-	all := slices.Concat(operations, w.entries(c), w.shutdowns(), w.boots(), w.breach(), w.pageHistory(), w.meanwhile())
+	all := slices.Concat(operations, w.entries(c), w.shutdowns(), w.boots(), w.breach(), w.brokenRule(), w.pageHistory(), w.meanwhile())
 	all = unique(slices.DeleteFunc(all, func(t telling) bool { return t.Event.Event > w.seen && t.weight < ofBreach }))
 
 	// Of equal weight, what is nearer to the failure counts.

@@ -48,7 +48,7 @@ func (w *watch) entries(c cause) (all []telling) {
 
 		if e.Steps != nil && slices.Contains(steps, e.Steps[0]) || e.IsFinal && e.TorePage && needsTear {
 			t.Decisive, t.weight, needsTear = true, ofDecisive, needsTear && !e.TorePage
-		} else if slices.ContainsFunc(e.Steps, func(step int) bool { return slices.Contains(c.steps.Steps(), step) }) {
+		} else if slices.ContainsFunc(e.Steps, func(step int) bool { return slices.Contains(c.Steps(), step) }) {
 			t.weight = ofDecisive
 		}
 		all = append(all, t)

@@ -32,8 +32,8 @@ type Story struct {
 	Others   []Verdict     `json:"others,omitempty"` // other checks that did not hold
 	// Cause names the faults and settings that reruns have shown to cause the failure, if any.
 	Cause string `json:"cause,omitempty"`
-	// Unsafe lists the settings that turn off a safeguard or weaken a guarantee, unless Cause names some.
-	Unsafe []string `json:"unsafe,omitempty"`
+	// Undecided lists those of which the reruns did not decide whether the failure needs them.
+	Undecided []string `json:"undecided,omitempty"`
 	// Beyond says how the plan exceeds the faults that the design tolerates, if it does.
 	Beyond string `json:"beyond_tolerance,omitempty"`
 	// Unpromised lists the guarantees that the plan demands and the design does not promise under its settings.
@@ -245,8 +245,8 @@ func Tell(sc run.Scenario, p faults.Plan, more More) (*Story, error) {
 		return nil, err
 	}
 
-	w.mayRerun = !more.NoReruns && more.MaxEvents == 0
-	if w.mayRerun && w.first.Events <= rerunEvents {
+	isShort := w.first.Events <= rerunEvents || w.first.OnlyUnavailable && w.first.Events <= stallEvents
+	if isShort && !more.NoReruns && more.MaxEvents == 0 {
 		w.reruns = cmp.Or(more.Reruns, rerun.Of(context.Background(), sc, w.first))
 	}
 	if more.Without, err = w.counterfactuals(more.Without); err != nil {

@@ -194,6 +194,18 @@ func (w *watch) meanwhile() (all []telling) {
 	return all
 }
 
+// brokenRule is the first rule of the design that broke, unless breach tells it.
+func (w *watch) brokenRule() []telling {
+	v, found := w.first.FirstBrokenRule()
+	if !found || v.Check == w.verdict.Check {
+		return nil
+	}
+
+	event := uint64(v.Evidence.Event)
+	text := fmt.Sprintf("The check %s fails: %s.", v.Check, w.finding(v))
+	return []telling{{Event: Event{Event: event, At: w.first.TimeOf(event), Kind: Note, Text: text}, weight: ofDecisive}}
+}
+
 // breach is where the failure shows, unless an operation or a boot does.
 func (w *watch) breach() []telling {
 	e := Event{Event: w.seen, At: w.first.TimeOf(w.seen), Kind: Wrong}
@@ -231,7 +243,7 @@ func (w *watch) breach() []telling {
 	default:
 		isExit := slices.ContainsFunc(w.lives, func(l narrative.Transition) bool { return l.Kind == trace.Exit && w.showsFailure(l.Boot, nil) })
 		if len(w.guilty) == 0 && !isExit {
-			e.Text = "The check fails: " + w.finding() + "."
+			e.Text = "The check fails: " + w.finding(w.verdict) + "."
 		}
 	}
 	if e.Text == "" {

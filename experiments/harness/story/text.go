@@ -34,7 +34,9 @@ func (s *Story) Text(detail Detail) []string {
 	}
 
 	field("cause", s.Cause)
-	field("unsafe", format.List(s.Unsafe))
+	if s.Undecided != nil {
+		field("unproven", "reruns did not decide whether it needs "+format.List(s.Undecided))
+	}
 	for _, note := range s.Notes() {
 		field("note", note)
 	}

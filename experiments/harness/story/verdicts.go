@@ -108,14 +108,14 @@ func (w *watch) explain(v *Verdict) {
 }
 
 // finding is the checker's sentence, without the event number that the timeline shows anyway.
-func (w *watch) finding() string {
-	return strings.TrimPrefix(w.reason(w.verdict.What), fmt.Sprintf("at event %d, ", w.verdict.Evidence.Event))
+func (w *watch) finding(v checkers.Verdict) string {
+	return strings.TrimPrefix(w.reason(v.What), fmt.Sprintf("at event %d, ", v.Evidence.Event))
 }
 
 // explainFinding adds what the checker found to the headline, unless that is too long for one.
 func (w *watch) explainFinding(v *Verdict) {
 	const maxLength = 140
-	finding := w.finding()
+	finding := w.finding(w.verdict)
 	if len(finding) > maxLength {
 		v.Got = finding
 		return

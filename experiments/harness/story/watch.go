@@ -30,8 +30,7 @@ type watch struct {
 	anomaly *anomaly         // behind the verdict, if it is about keys and values
 	seen    uint64           // event at which the failure showed
 
-	mayRerun bool
-	reruns   *rerun.Reruns // nil if the plan may not be run again to find the cause, or is too long for that
+	reruns *rerun.Reruns // nil if the plan may not be run again to find the cause, or is too long for that
 
 	lives     []narrative.Transition
 	world     narrative.Transcript // of the second run, whose events go to keep
@@ -171,19 +170,19 @@ func (w *watch) tell(more More) *Story {
 	w.explain(&s.Verdict)
 
 	cause := w.findCause(more.Without)
-	if s.Cause = cause.describe(w.first.Record()); cause.settings == nil {
-		s.Unsafe = w.first.UnsafeSettings()
-	}
+	s.Cause, s.Undecided = cause.describe(w.first.Record()), cause.open(w.first.Record())
 	for _, c := range more.Without {
 		gave, passes := c.Breach.String(), c.Breach.Result == checkers.Holds
 		if passes {
 			gave = "all checks pass"
-		} else if c.Postpones {
+		} else if c.Averts && c.Setting != "" {
+			gave = "only stalls"
+		} else if c.Averts {
 			gave = "fails only later, after the final power cut"
 		} else if c.Breach == run.Unconfirmed {
 			gave = "unproven: this seed passes, but too few other seeds fail to show a cause"
 		}
-		inCause := c.Postpones || passes && (c.Decisive() || c.Unsafe.Key != "" || c.PreventsTears && cause.isTear)
+		inCause := c.Averts || passes && (c.Decisive() || c.Setting != "" || c.PreventsTears && cause.isTear)
 		s.Without = append(s.Without, Without{c.Change, passes, gave, faults.Print(c.Plan), c.Decisive(), inCause})
 	}
 

@@ -41,8 +41,7 @@ func measureWithCauses(t *testing.T, text string) (experiments.Scenario, *run.Tr
 	require.NoError(t, err, text)
 
 	reruns := 0
-	found, err := rerun.Attribute(t.Context(), sc.Harness(), m, 1, func() { reruns++ })
-	require.NoError(t, err)
+	found := rerun.Attribute(t.Context(), sc.Harness(), m, 1, func() { reruns++ })
 	return sc, m, found, reruns
 }
 
@@ -178,8 +177,8 @@ func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
 		}
 		require.NoError(t, err)
 
-		// If too few seeds fail for the reruns to decide, the report has no cause, and calls the setting unsafe.
-		isUndecided := report.Cause == "" && strings.Contains(strings.Join(report.Text(story.Brief), "\n"), "unsafe:    fpw=off")
+		// If too few seeds fail for the reruns to decide, the report has no cause, and says so.
+		isUndecided := report.Cause == "" && slices.Contains(report.Undecided, "fpw=off")
 		isExact := isUndecided || report.Cause == "a torn page; the setting fpw=off"
 		if !isExact {
 			t.Logf("%s%s", faults.Print(plan), strings.Join(report.Text(story.Brief), "\n"))
@@ -192,7 +191,7 @@ func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
 
 // requireAgreement requires that the servers' exits and the failure's report have the same causes.
 func requireAgreement(t *testing.T, sc experiments.Scenario, m *run.Traced, found *rerun.Reruns) {
-	reruns, err := shrink.NeededFaults(sc.Harness(), m.Plan, shrink.Options{Reruns: found})
+	reruns, err := shrink.Needed(sc.Harness(), m.Plan, nil, true, shrink.Options{Reruns: found})
 	require.NoError(t, err)
 	require.NotEmpty(t, reruns)
 
@@ -200,7 +199,7 @@ func requireAgreement(t *testing.T, sc experiments.Scenario, m *run.Traced, foun
 	for _, c := range reruns {
 		if c.Step > 0 {
 			action := m.Plan.Steps[c.Step-1].Action.String()
-			require.Equal(t, c.Decisive() || c.Postpones, slices.Contains(events.Causes, action), "%s\n%s\n%s", action, faults.Print(m.Plan), events.Text)
+			require.Equal(t, c.Decisive() || c.Averts, slices.Contains(events.Causes, action), "%s\n%s\n%s", action, faults.Print(m.Plan), events.Text)
 		}
 	}
 }

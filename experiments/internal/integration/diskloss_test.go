@@ -36,6 +36,14 @@ func TestADesignToleratesTheDiskLossThatItPromisesToSurvive(t *testing.T) {
 	}
 }
 
+func TestToleratedFaultsDependOnTheQuorums(t *testing.T) {
+	for scheme, want := range map[string]bool{"4/6": true, "1/3+read3": false} {
+		sc, plan := parsePlan(t, "scenario quorum/register\nconfig quorum.scheme="+scheme+"\nseed 1\nat 300ms disk s1-m/hotlog lose\n")
+		tolerated, why := faults.Within(plan, sc.Harness().BudgetFor(plan))
+		require.Equal(t, want, tolerated, why)
+	}
+}
+
 // A server that waits for its peer touches no disk, so only the operator can notice the loss.
 func TestAnIdleServerIsRebuiltAfterADiskLoss(t *testing.T) {
 	const steps = "\nseed 1\nat 200ms for 600ms power-off db-m\nat 700ms disk db2-m/wal lose\n"

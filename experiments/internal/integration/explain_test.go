@@ -67,9 +67,6 @@ func TestExplain(t *testing.T) {
 	again, err := experiments.Trace(m.Plan, run.Options{})
 	require.NoError(t, err)
 	require.Equal(t, lines, again.Explain("out/x.plan"), "the same plan has one explanation")
-	more := again.Explain("x", "without step 1 every check holds", "so it does without step 2")
-	require.LessOrEqual(t, len(more), run.MaxLines)
-	require.Equal(t, []string{"  without step 1 every check holds", "  so it does without step 2"}, more[len(more)-4:len(more)-2])
 }
 
 func TestGreenRunsNeedNoExplanation(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -108,10 +109,12 @@ func TestEndsOfRangesPassOrAreNamed(t *testing.T) {
 					} else if err == nil && s.Key == "clients" && m.Worst().Result == checkers.Undecided {
 						require.Contains(t, m.Worst().What, "fewer clients") // the search's limit, which says what to do
 					} else if err == nil && !m.Green() {
-						unfit, _ := sc.UnfitSettings(t.Context(), p, []string{s.Key})
+						report, err := story.Tell(sc.Harness(), p, story.More{})
+						require.NoError(t, err)
+						isUnfit := m.OnlyUnavailable && m.Worst().Result == checkers.Broken && strings.Contains(report.Cause, s.Key+"=")
 						verdict := m.Worst().String() // names a timeout below the round trip, even if some seeds get by with it
 						isNamed := strings.Contains(verdict, "is too short for a network") && strings.Contains(verdict, s.Key)
-						require.True(t, isNamed || len(unfit) > 0, "%.300v", verdict)
+						require.True(t, isNamed || isUnfit, "%.300v", verdict)
 						t.Logf("named: %.300v", m.Worst())
 					}
 				})
@@ -154,34 +157,4 @@ func valuesToTry(least, most string) []string {
 		return []string{least, lowest, most}
 	}
 	return []string{least, most}
-}
-
-// A setting is named as the cause only if reruns show that the failure needs nothing else.
-func TestUnfitSettingsHideNoOtherFailure(t *testing.T) {
-	testtier.FullOnly(t)
-	for name, c := range map[string]struct{ scenario, text, key string }{
-		"a stall that is there anyway": {"lake/register", "config lake.wal-rate=1 pool.pages=77", "pool.pages"},
-		"a stall that needs a fault":   {"local/register", "config disk.size=2MiB\nat 20ms disk db-m/data full", "disk.size"},
-		"a torn page":                  {"local/register", "config fpw=off pool.pages=5", "pool.pages"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			sc, err := experiments.Find(c.scenario)
-			require.NoError(t, err)
-			p, err := faults.Parse(name, "tornpage plan 1\nscenario "+c.scenario+"\nseed 1\n"+c.text+"\n")
-			require.NoError(t, err)
-
-			failures := 0
-			for p.Seed = 1; p.Seed <= 12 && failures < 3; p.Seed++ {
-				m, err := sc.Trace(p, run.Options{})
-				require.NoError(t, err)
-				if !m.Green() {
-					failures++
-					unfit, _ := sc.UnfitSettings(t.Context(), p, []string{c.key})
-					require.Empty(t, unfit, "seed %d", p.Seed)
-					require.Equal(t, name != "a torn page", m.OnlyUnavailable, "seed %d", p.Seed)
-				}
-			}
-			require.Positive(t, failures)
-		})
-	}
 }

@@ -37,12 +37,13 @@ at 199ms for 300ms power-off sk2-m
 at 199ms for 3ms kill db
 `
 	for quorum, isSafe := range map[string]bool{"2/4": false, "3/4": true, "3/5": true, "4/7": true} {
-		_, plan := parsePlan(t, "scenario lake/register writes=100 think=20ms\nconfig lake.quorum="+quorum+"\nseed 1"+steps)
-		r, err := experiments.Run(plan, run.Options{})
-		require.NoError(t, err)
+		r := traceText(t, "scenario lake/register writes=100 think=20ms\nconfig lake.quorum="+quorum+"\nseed 1"+steps)
 		require.Equal(t, isSafe, r.Green(), "%s: %v", quorum, r.Verdicts)
 		if !isSafe {
-			require.ErrorContains(t, r.Failure, "timeline 0 lost committed WAL")
+			rule, _ := r.FirstBrokenRule()
+			require.Equal(t, "elections", rule.Check)
+			require.Equal(t, "durable", r.Worst().Check)
+			require.Nil(t, r.Failure)
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/rerun"
 	"tornpage/experiments/harness/run"
 	"tornpage/internal/testtier"
 	"tornpage/sim"
@@ -158,13 +159,16 @@ func requireCauses(t *testing.T, sc experiments.Scenario, m *run.Traced) (count 
 	const seeds = 3
 	effects := map[string]narrative.Effects{}
 	for _, e := range m.Findings().Harms() {
-		if e.Cause == nil {
+		if e.Cause == nil || !e.Cause.HasFactors() {
 			continue
 		}
 
 		var remaining float64
 		for seed := range uint64(seeds) {
 			p := m.Without(m.Plan, e.Cause.Steps()...)
+			if e.Cause.Steps() == nil {
+				p, _ = sc.Harness().Undo(p, e.Cause.Settings.All()...)
+			}
 			if p.Seed += 1000 + seed; effects[p.String()] == nil {
 				rerun, err := m.Repeat(t.Context(), sc.Harness(), p)
 				require.NoError(t, err)
@@ -194,13 +198,36 @@ func TestStatementsThatWereWrong(t *testing.T) {
 		{"quorum/register\nseed 1\nat 200ms zone c down\nat 220ms zone b down", "until the run restarted all servers", "restored the write quorum"},
 		{"lake/register\nseed 8\nat 200ms disk store-m/objects stall\nat 400ms kill ps1\nat 1s quiet", "decided to move a shard", "moved a shard"},
 		{"quorum/register\nseed 3\nat 200ms zone b down\nat 300ms kill s3\nat 700ms quiet", "s8 (at first a spare)", "s[235] \\(at first"},
+		{"ndb/register\nconfig ndb.replicas=4 checksums=off\nseed 1\nat 300ms for 50ms zone a down\nat 300ms for 50ms zone b down\nat 300ms for 50ms zone c down",
+			"the design allows this", "allows this with|checksums"},
+		{"ndb/register\nconfig ndb.groups=1\nseed 1\nat 200ms for 500ms cut d1 <-> d2\nat 200ms for 500ms cut d1 <-> mgm1",
+			`because of "cut d1 <-> d2" and "cut d1 <-> mgm1"`, `exited at \S+, because of "cut d1 <-> d2",`},
+		{"ndb/register\nseed 1\nat 300ms for 100ms kill d1\nat 300ms for 100ms kill d2\nat 402ms for 900ms kill mgm1",
+			`the run restarted it only when "kill mgm1" ended`, "setting"},
+		{"lake/register\nconfig lake.offline=600ms lake.stripe=4\nseed 1\nat 200ms for 900ms kill ps1",
+			`because of "kill ps1", with the setting lake.offline=600ms`, "stripe|decided to move.*setting"},
+		{"mirrored/register\nseed 1\nat 1s for 1500ms zone b down\nafter 1 volume.rejoined for 100ms pause vol", "and restarted at 2.5s", "setting horizon"},
+		{"local/register\nseed 1\nat 200ms for 200ms disk db-m/data eio-read", "db-m/data/rel-", "db-m/data/rel "},
 	} {
-		_, _, m := measurePlan(t, "scenario "+c.plan+"\n")
+		sc, _, m := measurePlan(t, "scenario "+c.plan+"\n")
+		if strings.Contains(c.has, "because of") || strings.Contains(c.has, "allows this") || strings.Contains(c.has, "only when") {
+			rerun.Attribute(t.Context(), sc.Harness(), m, 1, func() {})
+		}
 		text := strings.Join(m.Statements().Lines(), "\n")
 		require.True(t, m.Green(), "%s\n%v", c.plan, m.Worst())
 		require.Contains(t, text, c.has)
 		require.NotRegexp(t, c.lacks, text)
 	}
+}
+
+// A plan with many steps gets one line for the events of several servers, which must then count them.
+func TestSentencesGroupOnlyEqualEvents(t *testing.T) {
+	const plan = "scenario quorum/register\nseed 1\nat 150ms for 20ms power-off db-m\nat 150ms for 90ms power-off s1-m\n"
+	linesOf := func(text string) string { return strings.Join(traceText(t, text).Statements().Lines(), "\n") }
+
+	require.Regexp(t, `db lost power at 150ms, and restarted at 170ms\s+s1 lost power at 150ms, and restarted at 240ms`, linesOf(plan))
+	require.Contains(t, linesOf(plan+strings.Repeat("at 10ms for 1ms clock db-m skew=1ms\n", 7)),
+		"db and s1 lost power 2 times in all at 150ms, and last restarted at 240ms")
 }
 
 // A misdirected read excuses a standby that the writer turns away. A writer that has lost WAL does not.

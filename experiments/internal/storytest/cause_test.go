@@ -199,5 +199,32 @@ config standby.pool.pages=256 checkpoint.records=2000 wal.segment=16KiB disk.cac
 seed 4
 at 500ms for 1ms kill db2
 `)
-	assert.Equal(t, `"kill db2"; the setting streaming.like=postgres`, s.Cause)
+	assert.Regexp(t, `^"kill db2"; the settings? streaming.like=postgres`, s.Cause)
+	assert.NotRegexp(t, "fpw|disk.sector|torn", s.Cause)
+}
+
+// Three members take the commit, and the other three the next takeover.
+func TestCommitLostUnderDisjointQuorums(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, `tornpage plan 1
+scenario quorum/register clients=16 think=200ms
+config checksums=off quorum.scheme=3/6
+seed 1
+at 300ms for 300ms zone c down
+at 300ms for 300ms power-off s5-m
+at 600ms for 300ms zone a down
+at 600ms for 300ms power-off s2-m
+at 620ms boot db-m
+at 1200ms quiet
+`)
+	assert.Equal(t, "durable", s.Verdict.Check)
+	assert.Regexp(t, `"zone a down".*; the setting quorum.scheme=3/6$`, s.Cause)
+	assert.Regexp(t, `The check quorums fails: db opened epoch \d with a history that annuls`, timeline(s))
+	assert.NotContains(t, strings.Join(s.Text(story.Full), "\n"), "checksums")
+}
+
+func TestCauseNamesAnySettingThatItNeeds(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7 restart.stop-loop=on\nseed 1\n")
+	assert.Equal(t, "the setting disk.size=16KiB", s.Cause)
 }

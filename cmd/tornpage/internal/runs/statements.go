@@ -17,12 +17,8 @@ import (
 // findCauses gives a run's statements their causes. It returns the reruns, which the story of a failure can share.
 func findCauses(ctx context.Context, a *app.App, sc experiments.Scenario, m *run.Traced, jobs int) *rerun.Reruns {
 	step, done := a.Progress(app.UnknownTotal, "reruns")
-	reruns, err := rerun.Attribute(ctx, sc.Harness(), m, jobs, step)
-	done()
-	if err != nil && ctx.Err() == nil {
-		a.Warn("the statements name no causes, because a rerun failed: %v", err)
-	}
-	return reruns
+	defer done()
+	return rerun.Attribute(ctx, sc.Harness(), m, jobs, step)
 }
 
 // printStatements prints all that happened in a run.

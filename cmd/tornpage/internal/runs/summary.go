@@ -138,11 +138,6 @@ func qualifyingRows(m *run.Traced) (rows [][2]string) {
 	for _, line := range run.Exceptions(m.Checks()) {
 		rows = append(rows, [2]string{"excused", app.FoldLines(line, exitWidth)})
 	}
-	if run.Exceptions(m.Checks()) != nil {
-		if unsafe := m.UnsafeSettings(); unsafe != nil {
-			rows = append(rows, [2]string{"unsafe", format.WrapList(unsafe)})
-		}
-	}
 	for _, d := range demandsOf(m) {
 		rows = append(rows, [2]string{"demanded", d.String()})
 	}

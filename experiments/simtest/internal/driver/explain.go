@@ -35,7 +35,7 @@ func (d *Driver) explain(f failedRun) {
 	d.t.Helper()
 	if f.original == nil && d.shrinkTries() > 0 {
 		d.guard(func() (err error) {
-			f.more.Without, err = shrink.NeededFaults(d.sc, f.Plan, shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime})
+			f.more.Without, err = shrink.Needed(d.sc, f.Plan, nil, true, shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime})
 			return err
 		})
 	}
