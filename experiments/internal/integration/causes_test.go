@@ -28,7 +28,7 @@ import (
 
 var (
 	causeSeed  = flag.Uint64("causes.seed", 1, "the seed of the plans of TestCausesOfGeneratedPlans")
-	causePlans = flag.Int("causes.plans", 6, "their number")
+	causePlans = flag.Int("causes.plans", 24, "their number")
 )
 
 // measureWithCauses runs a plan and finds the causes of its statements. It also returns how many reruns that took.

@@ -20,7 +20,7 @@ import (
 func TestPowerCutDuringDoubleWrite(t *testing.T) {
 	for _, mark := range []string{"doublewrite.buffered", "doublewrite.written", "doublewrite.wrapped"} {
 		torn := 0
-		for seed := range uint64(testtier.Pick(10, 50)) {
+		for seed := range uint64(testtier.Pick(10, 200)) {
 			steps, err := study.ParseFaults(fmt.Sprintf("after %d %s for 5ms power-off db-m", 3+seed%10, mark))
 			require.NoError(t, err)
 			r, err := experiments.Run(faults.Plan{Scenario: "doublewrite/register", Seed: seed, Steps: steps}, run.Options{})

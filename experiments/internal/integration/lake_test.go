@@ -21,7 +21,7 @@ func runSeed(t testing.TB, name string, seed uint64, opt run.Options) {
 }
 
 func TestLakeSeeds(t *testing.T) {
-	for seed := range testtier.Pick[uint64](1, 8) {
+	for seed := range testtier.Pick[uint64](1, 20) {
 		runSeed(t, "lake/register", seed, run.Options{})
 		runSeed(t, "lake/mixed", seed, run.Options{})
 	}
