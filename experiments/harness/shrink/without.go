@@ -144,7 +144,7 @@ func (s *search) judge(changes []run.Counterfactual) []run.Counterfactual {
 
 		if !c.Idle && (postpones || onlyStalls || !rerun.Fails(own)) {
 			failure := reruns.Failure(c.Step > 0)
-			if isLikelyCause := c.PreventsTears || slices.Contains(risky, c.Setting); !isLikelyCause {
+			if c.Setting != "" && !slices.Contains(risky, c.Setting) {
 				failure.Seeds = min(failure.Seeds, rerun.FewSeeds)
 			}
 
