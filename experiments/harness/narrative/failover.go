@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/faults"
 )
 
 // Handover is a failover: one server has taken over from another.
@@ -33,6 +34,13 @@ func (r *Record) Failovers() (all []Handover) {
 
 	commits := r.Commits()
 	for _, o := range r.outages() {
+		// A server that the others have excluded during a pause exits only when it wakes.
+		for _, step := range r.Steps {
+			if step.Action == (faults.Pause{Host: o.Process}) && step.From < o.from && o.from <= step.To+aftermath {
+				o.from = step.From
+			}
+		}
+
 		hasPeers := func(role Role) bool { return len(role.Servers) > 1 && slices.Contains(role.Servers, o.Process) }
 		during := func(op *checkers.Op) bool { return o.from < op.Start && op.End < o.to && !r.AfterFinalCrash(op.Return) }
 

@@ -20,14 +20,10 @@ var Sizing = []string{"clients", "ops", "only", "after", "keys", "sched", "sched
 // neverCauses are the further settings that only select a schedule, or ask for more checks.
 var neverCauses = []string{"seed.offset", "fork.event", "fork.seed", "fork.steps", "demand"}
 
-// systemParams are the settings of the scenario line that configure the system. The others describe the workload.
-var systemParams = []string{"timeout", "reroute", "client.zone", "table"}
-
 // Suspects returns the settings that may cause what happens in a plan, as KEY=VALUE: those that can risk data, and the others.
 // A default is among the former if a variant of the design promises what the plan demands.
 func (sc Scenario) Suspects(p faults.Plan) (risky, others []string) {
-	params := slices.DeleteFunc(slices.Clone(p.Params), func(kv faults.KV) bool { return !slices.Contains(systemParams, kv.Key) })
-	for _, kv := range slices.Concat(p.Config, params) {
+	for _, kv := range slices.Concat(p.Config, p.Params) {
 		safe, isSafeguard := faults.Lookup(Safeguards, kv.Key)
 		isDefault := kv.Value == safe || slices.ContainsFunc(sc.Variants, func(v Variant) bool { return v.Default == kv })
 		switch {
