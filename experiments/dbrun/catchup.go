@@ -142,9 +142,20 @@ func (x *checkedRun) await(budget time.Duration, pending func() string) (overdue
 		if limit = x.check.Limit(start, budget); text == "" || x.World.Now() >= start+limit {
 			return text, limit, why
 		}
-		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+		why = x.runFor(20 * time.Millisecond)
 	}
 	return "", limit, why
+}
+
+// runFor lets some time pass after the clients have finished. A server without timers may have nothing left to do by then.
+func (x *checkedRun) runFor(pause time.Duration) sim.Why {
+	until := x.World.Now() + pause
+	if why := x.World.Run(until); why != sim.Idle {
+		return why
+	}
+
+	x.World.At(until+1, func() {})
+	return x.World.Run(until)
 }
 
 // timeoutNow returns the violation of a time limit that passes at the current event.

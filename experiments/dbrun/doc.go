@@ -29,7 +29,7 @@
 //     the setting "after" says, and the clients finish without a pause of 30 s plus their think time. One step of the final audit takes at
 //     most 30 s, and 30 s more for every 500 pages.
 //   - service: While Topology.Availability covers all active faults, or none is active, writes, reads on the writer and
-//     connections to it each succeed within the budget of progress plus Tolerance.Repair.
+//     connections to it each succeed within the budget of progress plus Tolerance.Repair. So does the first write after the faults.
 //   - service, on quorum and lake: A call of the storage returns within the budget of its timing.Obligation.
 //   - catch-up: Every replica applies the first commit after the faults within the budget of progress, from the
 //     workload's end. Every segment and safekeeper gets it within 10 s, without a restart.

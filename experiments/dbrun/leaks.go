@@ -79,7 +79,7 @@ func (x *checkedRun) awaitReleases() sim.Why {
 		}
 
 		pause := min(waited+time.Millisecond, 50*time.Millisecond)
-		why = x.World.Run(x.World.Now() + pause)
+		why = x.runFor(pause)
 	}
 	return why
 }

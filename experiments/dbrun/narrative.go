@@ -56,12 +56,9 @@ func shortenError(text string) string {
 var serverActions = map[string]string{
 	"local.disk-full":               "began to refuse writes: a disk was full",
 	"local.space-returned":          "accepted writes again",
-	"page.zeroed":                   "replaced a damaged page with zeros: its rows are lost",
 	"checkpoint.failed":             "failed a checkpoint: an fsync failed",
 	"standby.log-gone":              "turned its standby away: the WAL that it needed was removed",
 	"standby.refused":               "turned its standby away: it did not find the standby's position in its WAL",
-	"standby.anew":                  "discarded its data: it could not follow the writer",
-	"standby.cleared":               "discarded its data: it had lost a disk",
 	"commit.unconfirmed":            "committed without its standby: the wait was cancelled",
 	"volume.copied":                 "got rebuilt from another copy of the volume",
 	"volume.degraded":               "continued in one zone: it recorded the other as stale, which cannot take over",
@@ -72,8 +69,15 @@ var serverActions = map[string]string{
 	"quorum.segment-filled":         "rebuilt a segment from its peers",
 	"controller.shard-moved":        "decided to move a shard to another pageserver",
 	"controller.membership-changed": "decided to replace a safekeeper",
-	"safekeeper.journal-damaged":    "discarded its WAL: its journal was damaged",
 	"ndb.copy-done":                 "copied rows to rejoin the cluster",
+}
+
+// serverLosses has the marks at which a server gives up data.
+var serverLosses = map[string]string{
+	"page.zeroed":                "replaced a damaged page with zeros: its rows are lost",
+	"standby.anew":               "discarded its data: it could not follow the writer",
+	"standby.cleared":            "discarded its data: it had lost a disk",
+	"safekeeper.journal-damaged": "discarded its WAL: its journal was damaged",
 }
 
 // markMeanings adds the design's marks to the one that every design with package compute has.
@@ -81,6 +85,9 @@ func (x *Run) markMeanings() narrative.MarkMeanings {
 	all := narrative.MarkMeanings{"txn.deadlock": {Event: narrative.Waited, Source: "the detection of a deadlock"}}
 	for mark, source := range serverActions {
 		all[mark] = narrative.MarkMeaning{Event: narrative.Acted, Source: source}
+	}
+	for mark, source := range serverLosses {
+		all[mark] = narrative.MarkMeaning{Event: narrative.Discarded, Source: source}
 	}
 	maps.Copy(all, x.Spec.Design.Marks)
 	return all

@@ -12,9 +12,11 @@ import (
 
 const statusKey, receiverKey, senderKey = "standby.status-interval", "standby.receiver-timeout", "standby.sender-timeout"
 
+// never stands for a timer that is turned off.
+const never = 1000 * time.Hour
+
 // readTimers reads the timers of the replication connection. Studies and serve have PostgreSQL's defaults.
 func readTimers(v *scenario.Values, c *standby.Config) {
-	const never = 1000 * time.Hour
 	read := func(key, help, postgres string, inTests time.Duration) time.Duration {
 		return cmp.Or(v.Config(key, help+"; 0: no limit").Measured(postgres).Runtime().Duration(inTests, 0, never), never)
 	}
@@ -40,6 +42,14 @@ func fitTimers(env *scenario.Env, c *standby.Config) {
 	if env.Mode&(scenario.Measured|scenario.Served) != 0 {
 		raiseDefault("feedback.expiry", &env.Settings.Compute.Feedback.Expiry, c.SenderTimeout)
 	}
+}
+
+// recoveryTimers returns how long the standby may take to notice a restarted writer, and to connect again.
+func recoveryTimers(c *standby.Config) time.Duration {
+	if c.Heartbeat >= never/4 { // it may never notice, which is a stall
+		return c.Retry
+	}
+	return c.Retry + c.Heartbeat
 }
 
 // patientMachine leaves it to PostgreSQL's timeouts to end a silent replication connection. The simulator's

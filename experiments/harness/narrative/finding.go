@@ -166,7 +166,11 @@ func (e *Episode) ShareIn(rerun Effects) float64 {
 
 	var size int64
 	for _, s := range occurrences {
-		if isOtherOutage := s.from < e.window.from-aftermath && s.to > e.window.to+aftermath; !isOtherOutage {
+		switch isOtherOutage := s.from < e.window.from-aftermath && s.to > e.window.to+aftermath; {
+		case isOtherOutage:
+		case e.finding.isLength && e.times == 1: // many short stalls are no long one
+			size = max(size, e.finding.sizeIn(window, s))
+		default:
 			size += e.finding.sizeIn(window, s)
 		}
 	}

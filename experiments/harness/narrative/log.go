@@ -270,7 +270,7 @@ func (l *Log) Reached(process string, meaning MarkMeaning) {
 		l.pages.Replaced(m.process, pagehistory.Rebuilt, "")
 	case PagesRestored:
 		l.pages.Replaced(m.process, pagehistory.Restored, m.Source)
-	case Acted, intervened:
+	case Acted, Discarded, intervened:
 		l.noteFullDisks(m.process)
 		l.actions = append(l.actions, m)
 	case Waited:

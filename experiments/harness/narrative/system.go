@@ -78,5 +78,7 @@ const (
 	Waited
 	// Acted says that the server did what Source says, such as "replaced a node". A reason can follow after a colon.
 	Acted
+	// Discarded is Acted for a server that gave up data. A failure's timeline prefers it to other actions.
+	Discarded
 	intervened // see Log.Intervened
 )

@@ -24,6 +24,7 @@ type Entry struct {
 	IsEnd    bool // of a fault
 	IsFinal  bool // it is the final power cut
 	TorePage bool
+	IsGrave  bool   // the server has discarded data
 	Losses   Losses // of a power failure
 	Boot     *Boot  // that begins or ends
 
@@ -34,7 +35,7 @@ type Entry struct {
 // Weight says how much of the run's state an entry has changed, from 1 to 3. A short timeline keeps the heaviest.
 func (e Entry) Weight() int {
 	switch {
-	case e.TorePage, e.Losses.String() != "", e.Kind == trace.Exit, e.Kind == trace.Panic:
+	case e.TorePage, e.IsGrave, e.Losses.String() != "", e.Kind == trace.Exit, e.Kind == trace.Panic:
 		return 3
 	case e.IsEnd, e.Kind == trace.Boot:
 		return 1
@@ -121,7 +122,9 @@ func (r *Record) actionEntries() (all []Entry) {
 	for _, m := range r.log.actions {
 		if text := m.process + " " + m.Source + "."; !seen[text] {
 			seen[text] = true
-			all = append(all, Entry{Instant: Instant{m.event, m.at}, Kind: trace.Mark, Text: text, Names: []string{m.process}})
+			e := Entry{Instant: Instant{m.event, m.at}, Kind: trace.Mark, Text: text, Names: []string{m.process}}
+			e.IsGrave = m.Event == Discarded
+			all = append(all, e)
 		}
 	}
 	return all

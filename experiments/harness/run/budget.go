@@ -1,12 +1,14 @@
 package run
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/harness/clock"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/sim"
 )
 
@@ -45,6 +47,18 @@ func (x *Checked) ProgressBound() time.Duration { return x.Budget + x.Timers + x
 // Limit returns how long a wait with some budget may last, as far as is known now.
 func (x *Checked) Limit(since, budget time.Duration) time.Duration {
 	return x.Clock.Limit(since, x.World.Now(), budget+x.Timers)
+}
+
+// describeExcuse says why a wait could exceed its budget: the hardware's work, and the configured timeouts that were added.
+func (x *Checked) describeExcuse(from, to, timeouts time.Duration) string {
+	var excuses []string
+	if timeouts > 0 {
+		excuses = append(excuses, fmt.Sprintf("up to %v of configured timeouts", timeouts))
+	}
+	if x.Clock.Excused(from, to) > 0 {
+		excuses = append(excuses, x.Clock.Describe(from, to))
+	}
+	return "except for " + format.List(excuses)
 }
 
 // StallLimit is Limit for clients or an audit that get nothing done. On damaged data they may
@@ -116,6 +130,7 @@ func (x *Checked) pollClients() {
 		return
 	}
 	x.Inspector.Poll()
+	x.service.noteQuiet()
 
 	now, q := x.World.Now(), &x.queue
 	q.hasEnded = q.hasEnded || now > q.lastCommit+x.Clock.Limit(q.lastCommit, now, x.ProgressBound())

@@ -26,6 +26,8 @@ type Client struct {
 	triedAt  time.Duration // when the client last tried to begin an operation
 	retrying bool          // it has found its server unreachable, and done nothing since
 
+	isUnanswered bool // its last operation has an unknown outcome
+
 	onReplica     bool             // its current operation goes there
 	awaitsReplica bool             // it has found the replica unreachable, and done nothing since
 	unreachableAt [2]time.Duration // by side: when it last failed to connect

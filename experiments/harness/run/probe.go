@@ -36,6 +36,11 @@ func (c *Client) think(m host.Machine, pause time.Duration) {
 		return
 	}
 
+	// A client that got no answer tries again at once. Otherwise an outage would look like idle time.
+	if (c.retrying || c.isUnanswered) && x.Settings.After > 0 {
+		pause = min(pause, clock.LongestPause)
+	}
+
 	for ; pause > x.probeDelay() && !c.isProbing(); pause -= x.probeDelay() {
 		m.Sleep(x.probeDelay())
 	}

@@ -25,6 +25,9 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 	if v.Result == checkers.Undecided && (!x.Audited && x.CrashLoop() != nil || x.Abandoned != nil) { // the run was ended before the clients' time limit
 		v = checkers.Verdict{Check: v.Check, Result: checkers.Broken, What: "a server does not start after the faults"}
 	}
+	if v.Result == checkers.Undecided && x.Subject.Hopeless() { // likewise
+		v = checkers.Verdict{Check: v.Check, Result: checkers.Broken, What: "the database never served its clients"}
+	}
 	if !v.Green() {
 		v.Details = append(v.Details, x.ExitReasons()...)
 	}
@@ -99,8 +102,8 @@ func (x *Checked) noteSlowness(r *Result, v checkers.Verdict) checkers.Verdict {
 		r.Overloaded = true
 		v.What = fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept working; "+
 			"lower clients or raise timeout", slowest.Worker, waited.Round(time.Millisecond))
-	case waited > x.ProgressBound() && v.What == "":
-		v.What, v.Evidence.HasException = "except for "+x.Clock.Describe(x.QuietAt, slowest.End), true
+	case waited > x.ProgressBound()-x.Timers && v.What == "":
+		v.What, v.Evidence.HasException = x.describeExcuse(x.QuietAt, slowest.End, x.Timers), true
 	}
 	return v
 }

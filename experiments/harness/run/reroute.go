@@ -108,6 +108,7 @@ func (c *Client) noteOperation() {
 		}
 	}
 
+	c.isUnanswered = last.Outcome == checkers.Unknown
 	if last.Outcome == checkers.Committed && last.Host != "" {
 		c.all.run.load.endpoints[side(c.onReplica)] = endpoint{last.Host, last.End}
 	}

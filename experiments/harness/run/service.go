@@ -26,7 +26,7 @@ type serviceChecker struct {
 	period  servicePeriod
 	commits int // in the periods that were judged
 	stall   *checkers.Verdict
-	excuse  string // for the latest wait that only the clock has kept within its budget
+	excuse  string // for the latest wait that only the clock or a timeout has kept within its budget
 
 	onResumed []func() // of the steps that wait for faults.MarkResumed
 }
@@ -38,6 +38,7 @@ type servicePeriod struct {
 	faults      []faults.Action // those that are active now
 	isTemporary bool            // one of them will end by itself
 	isOwed      bool            // the design declares that it serves through them
+	isLast      bool            // it lasts from the end of the faults to the first commit of a write
 	repair      time.Duration
 
 	commits int // of writes that began in the period
@@ -96,6 +97,17 @@ func (s *serviceChecker) faultsChanged() {
 		s.endPeriod()
 	}
 	s.period = next
+}
+
+// noteQuiet begins the last period once no fault is left. The check "progress" accepts a read, so writes would have no budget.
+func (s *serviceChecker) noteQuiet() {
+	x := s.x
+	if s.period.isLast || len(x.Availability) == 0 || x.FaultsActive() || !x.AnyClientCommitted(0, x.QuietAt) {
+		return
+	}
+
+	s.endPeriod()
+	s.period = servicePeriod{from: max(x.QuietAt, x.FaultsChangedAt), isOwed: true, isLast: true}
 }
 
 // processExited counts a process as stopped, unless it will be restarted.
@@ -157,7 +169,7 @@ func (s *serviceChecker) noteOperations(c *Client, pending bool) {
 func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration, succeeded bool) {
 	p := &s.period
 	s.hasWrites = s.hasWrites || kind == writeRequest
-	if !p.isOwed || end < p.from || len(p.faults) == 0 && s.x.Quiet() {
+	if !p.isOwed || end < p.from || len(p.faults) == 0 && s.x.Quiet() && !p.isLast {
 		return
 	}
 
@@ -185,7 +197,11 @@ func (s *serviceChecker) noteAttempt(kind requestKind, start, end time.Duration,
 
 	*streak = failureStreak{lastSuccess: max(end, streak.lastSuccess), requests: streak.requests[:0]}
 	p.streaks[connectRequest] = failureStreak{lastSuccess: end}
-	if kind == writeRequest && start >= p.from {
+	switch {
+	case kind != writeRequest:
+	case p.isLast:
+		p.isOwed = false
+	case start >= p.from:
 		p.commits++
 	}
 }
@@ -204,22 +220,27 @@ func (s *serviceChecker) awaitedSince() (since time.Duration, isAwaited bool) {
 func (s *serviceChecker) judgeStreak(kind requestKind, now time.Duration) {
 	p, streak := &s.period, &s.period.streaks[kind]
 	since := max(p.from, streak.lastSuccess)
-	if now-since <= s.bound() || s.stall != nil || !p.isOwed {
+	least := s.bound() - s.x.Timers
+	if now-since <= least || s.stall != nil || !p.isOwed {
 		return
 	}
 	streak.judgedAt = now
 
-	slices.SortFunc(streak.requests, func(a, b clock.Request) int { return cmp.Compare(a.From, b.From) })
-	stall, _ := clock.FindStall(since, now, streak.requests, 0)
-	budget := s.bound() + s.waitsForLostServers()
-	if stall.Waited <= budget {
+	// The check "progress" judges reads after the faults, and clients that queue while the server commits.
+	if isQueue := len(s.x.Recorder.History.Commits) > s.x.CommitsBeforeQuiet; p.isLast && (kind != writeRequest || isQueue) {
 		return
 	}
 
-	from, to := stall.From, stall.To
+	slices.SortFunc(streak.requests, func(a, b clock.Request) int { return cmp.Compare(a.From, b.From) })
+	stall, _ := clock.FindStall(since, now, streak.requests, 0)
+	if stall.Waited <= least {
+		return
+	}
+
+	from, to, budget := stall.From, stall.To, s.bound()+s.waitsForLostServers()
 	bound := s.x.Clock.Limit(from, to, budget)
 	if stall.Waited <= bound {
-		s.excuse = "except for " + s.x.Clock.Describe(from, to)
+		s.excuse = s.x.describeExcuse(from, to, budget-least)
 		return
 	}
 
@@ -304,7 +325,7 @@ func (s *serviceChecker) needsWork() bool {
 func (s *serviceChecker) addVerdict(r *Result) {
 	// A stall says nothing about availability if it follows from another failure. Slowness after the faults is no such cause.
 	isCause := func(v checkers.Verdict) bool { return !v.Green() && !v.Evidence.TimedOut }
-	if slices.ContainsFunc(r.Verdicts, isCause) || s.stall == nil && s.commits == 0 {
+	if slices.ContainsFunc(r.Verdicts, isCause) || s.stall == nil && s.commits == 0 && s.excuse == "" {
 		return
 	}
 
@@ -320,6 +341,6 @@ func (s *serviceChecker) addVerdict(r *Result) {
 	if s.stall != nil {
 		*v = s.stall.WithCount(s.commits, v.Evidence.Judged.Unit)
 	} else if v.Vacuous() {
-		*v = v.WithCount(s.commits, v.Evidence.Judged.Unit)
+		*v = v.WithCount(max(s.commits, 1), v.Evidence.Judged.Unit) // an excused wait has ended in a commit
 	}
 }

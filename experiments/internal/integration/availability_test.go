@@ -110,6 +110,28 @@ func TestStallBetweenFaultsIsFound(t *testing.T) {
 	require.Contains(t, serviceOf(r).What, "no fault was active")
 }
 
+// Reads work all along, so each client soon commits something.
+func TestWritesMustResumeAfterTheFaults(t *testing.T) {
+	d := localdesign.Design()
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		return localdesign.Topology(env, func(m host.Machine) {
+			if m.Boot() == 1 {
+				env.World.At(500*time.Millisecond, func() { env.World.SetStall("db-m", "wal", true) })
+				env.World.At(6*time.Second, func() { env.World.SetStall("db-m", "wal", false) })
+			}
+			localdesign.Boot(env, m)
+		}), nil
+	}
+	sc, err := experiments.Compose(d, register.Workload())
+	require.NoError(t, err)
+
+	plan, err := faults.Parse("test", "tornpage plan 1\nscenario "+sc.Name+" keys=400\nconfig pool.pages=256\nseed 1\nat 100ms for 900ms clock db-m skew=1s\n")
+	require.NoError(t, err)
+	r, err := sc.Run(plan, run.Options{})
+	require.NoError(t, err)
+	require.Contains(t, serviceOf(r).What, "no write committed from 1s")
+}
+
 // The database serves in each plan. Only the clients' timeout is too short for a slow server, or long for a lost one.
 func TestClientTimeoutIsNoStall(t *testing.T) {
 	testtier.FullOnly(t)
@@ -199,6 +221,38 @@ func TestProgressSaysWhatItExcused(t *testing.T) {
 	m := measureText(t, "remote/register ops=40", "config disk.iops=1")
 	require.True(t, m.Green(), "%v", m.Worst())
 	require.Regexp(t, `progress: except for \S+ of waiting for .*disks`, run.Exceptions(m.Checks()))
+}
+
+func TestServiceSaysWhichTimeoutsItExcused(t *testing.T) {
+	m := measureText(t, "streaming/register", "config standby.retry=5s\nat 200ms for 50ms kill db")
+	require.True(t, m.Green(), "%v", m.Worst())
+	require.Regexp(t, `service: except for up to 10s of configured timeouts`, run.Exceptions(m.Checks()))
+}
+
+func TestDatabaseThatCannotRecoverFailsProgress(t *testing.T) {
+	for name, plan := range map[string]string{
+		"streaming/register": "config standby.sender-timeout=0s standby.receiver-timeout=0s standby.status-interval=0s\nat 200ms for 50ms power-off db-m",
+		"lake/register":      "config net.cross=40ms",
+	} {
+		worst := measureText(t, name, plan).Worst()
+		require.Equal(t, "progress", worst.Check, name)
+		require.Equal(t, checkers.Broken, worst.Result, name)
+	}
+}
+
+// The server finishes its last flush after the only client has, and has no timer left.
+func TestIdleServerIsNoStall(t *testing.T) {
+	_, plan := parsePlan(t, "scenario local/register ops=20 clients=1 think=2s\nconfig disk.iops=20 pool.pages=8\nseed 2280\nat 2037ms for 6904ms pause db\n")
+	for range 20 {
+		runGreen(t, plan, run.Options{})
+		plan.Seed++
+	}
+}
+
+func TestThinkingClientsSeeAWholeOutage(t *testing.T) {
+	m := measureText(t, "local/register clients=1 think=1s ops=20", "at 1s for 5s kill db")
+	stall, _ := m.Statements().Find(narrative.Stall)
+	require.Greater(t, stall.Numbers.Duration("longest"), 4*time.Second)
 }
 
 // The pause begins after the horizon. The clients used to finish during it.

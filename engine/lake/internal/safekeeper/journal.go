@@ -93,7 +93,7 @@ func (s *server) openJournal() (err error) {
 	// Losing the first files looks like trimming, except that retained WAL is missing.
 	incomplete := slices.ContainsFunc(s.sortedCopies(), func(a *acceptor) bool { return !a.wal.covers(a.StartLSN, a.FlushLSN) })
 	if incomplete || slices.ContainsFunc(s.journal.Lost(), func(pos hotlog.Pos) bool { return pos >= lastReset }) {
-		s.m.Logf("safekeeper: the journal has lost files, or is damaged at %v; discarding all timelines", s.journal.Lost())
+		s.m.Logf("safekeeper: discarding all timelines; replay left a gap in a timeline's WAL: %t; damaged positions: %v", incomplete, s.journal.Lost())
 		clear(s.copies)
 		s.log(journalRecord{kind: recordReset})
 		s.m.Mark("safekeeper.journal-damaged")
