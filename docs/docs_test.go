@@ -137,7 +137,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestLength keeps the manual short. To make room, leave a topic out, or move it beside its code.
+// TestLength keeps the manual short. To make room, leave a topic out.
 func TestLength(t *testing.T) {
 	generated := []string{"claims.md", "cli.md", "settings.md"}
 	words := map[string]int{} // by folder
