@@ -1,8 +1,8 @@
 package integration_test
 
 import (
-	"regexp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
