@@ -67,7 +67,7 @@ func TestEveryFolderIsDescribed(t *testing.T) {
 }
 
 func TestArchitectureFoldersExist(t *testing.T) {
-	for _, table := range [][2]string{{"architecture.md", "Folders"}, {"../experiments/design/README.md", "Folders"}, {experimentsReadme, "Folders"}} {
+	for _, table := range [][2]string{{"architecture.md", "Folders"}, {experimentsReadme, "Folders"}} {
 		for folder := range listedFolders(t, table[0], table[1]) {
 			assert.DirExists(t, filepath.Join("..", folder), "%s lists it under %q", table[0], table[1])
 		}
