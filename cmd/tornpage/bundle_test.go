@@ -328,7 +328,7 @@ func TestSweep(t *testing.T) {
 
 func TestSweepOfUndecidedRuns(t *testing.T) {
 	testtier.FullOnly(t)
-	writeRegisterPlan(t, "seed 1\nafter 2 db.opened +1001ms for 90s pause db\n") // only after a power cut, and past the horizon
+	writeRegisterPlan(t, "seed 1\nafter 3 db.opened for 90s pause db\n") // only after a power cut, and in the final audit
 
 	stdout, _ := expectExit(t, app.ExitUnknown, "sweep run.plan --from 200 --to 200")
 	require.Contains(t, stdout, "checks were undecided after 1 event\n")

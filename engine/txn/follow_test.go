@@ -93,6 +93,16 @@ func TestFollow(t *testing.T) {
 	})
 }
 
+// A replica remembers an ended transaction for as long as an older one runs.
+func TestTransactionThatEndsTwice(t *testing.T) {
+	k := newTalk(t, setup{})
+	defer k.w.Close()
+	replica := Follow(k.m, NewStatus(k.m, k.pool, 64), []uint32{3, 4}, 5, 1000)
+
+	require.NoError(t, replica.Committed(1008, 4, nil))
+	require.ErrorIs(t, replica.RolledBack(4, nil), ErrDiverged)
+}
+
 func (f *followed) end(t *rapid.T) {
 	xids := f.some(t, 3)
 	if len(xids) == 0 {
@@ -106,7 +116,6 @@ func (f *followed) end(t *rapid.T) {
 	} else {
 		require.NoError(t, f.t.RolledBack(xids[0], xidList(xids[1:]...)))
 	}
-	require.ErrorIs(t, f.t.RolledBack(xids[0], nil), ErrDiverged)
 	for _, x := range xids {
 		delete(f.runs, x)
 		if commit {
