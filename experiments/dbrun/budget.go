@@ -58,7 +58,6 @@ type workSample struct {
 	at     time.Duration
 	pages  uint64        // that the writer has requested from storage
 	waited time.Duration // by its tasks, for those pages
-	steps  int           // Env.WorkSteps
 }
 
 // Poll implements run.Inspector.
@@ -75,15 +74,15 @@ func (x *checkedRun) Poll() {
 	isReading := now.pages > before.pages && now.waited-before.waited > (now.at-before.at)*3/4
 	switch {
 	case x.isCommitPending():
-	case now.steps > before.steps:
-		x.check.Clock.Work(interval, time.Millisecond, "pg_sleep or a restore")
+	case x.Env.WorkUntil > before.at:
+		x.check.Clock.Work(interval, time.Millisecond, "a sleeping transaction or a restore")
 	case isReading:
 		x.check.Clock.Work(interval, interval/10, "page reads")
 	}
 }
 
 func (x *checkedRun) sampleWork() workSample {
-	sample := workSample{at: x.World.Now(), steps: x.Env.WorkSteps}
+	sample := workSample{at: x.World.Now()}
 	writer, labelled := x.latestWriter()
 	if !labelled || x.Engine == nil {
 		return sample

@@ -42,7 +42,7 @@
 //  1. Hardware slows the clock down, unless a fault has made it more than four times slower. For a call of the storage, only
 //     that of the nodes and the callers does, no fault may have slowed it, waits for a core are free, and a page read is
 //     allowed eight syncs.
-//  2. So does a writer that mostly reads pages, restores a snapshot or runs pg_sleep, while no commit waits for it.
+//  2. So does a writer that mostly reads pages, restores a snapshot or has a transaction that sleeps, while no commit waits for it.
 //  3. Configured waits are added: twice Topology.Timers, a throttled vacuum,
 //     and a long timeout if the plan can lose a request.
 //  4. So is Env.InitTime, in which a user's script sets up or sleeps.

@@ -88,9 +88,9 @@ type Env struct {
 	// AuditSteps is incremented by a final audit for each page or group of keys that it has read.
 	// AuditTimeout counts from the last step, so a slow audit is not taken for a stuck one.
 	AuditSteps int
-	// WorkSteps is optionally incremented during long work that neither commits nor reads a page, such as
-	// restoring a snapshot. The check "progress" then takes the server for slow, not stuck.
-	WorkSteps int
+	// WorkUntil is optionally raised to the end of work that neither commits nor reads a page, such as a step
+	// of restoring a snapshot. The check "progress" then takes the server for slow, not stuck.
+	WorkUntil time.Duration
 	// AuditExtension is added to the timeout of a request of the final audit, so that the run decides when to give up.
 	AuditExtension time.Duration
 

@@ -92,7 +92,7 @@ func (d *detector) observe(name string, spans []span, isLength bool) *Finding {
 	return f
 }
 
-// windowOf returns where to seek an episode in a rerun. Another seed moves it, but not beyond the start of a fault or into another episode.
+// windowOf returns where to seek an episode in a rerun. Another seed moves it, but not beyond the start or the end of a fault, or into another episode.
 func (d *detector) windowOf(e *Episode) span {
 	reach := time.Second + e.from/10
 	window := span{e.from - reach, e.to + reach}
@@ -106,6 +106,9 @@ func (d *detector) windowOf(e *Episode) span {
 
 	for _, fault := range d.faults {
 		stopAt(fault.From)
+		if fault.To > e.to { // the recovery from it has events of its own
+			stopAt(fault.To)
+		}
 	}
 	for _, other := range e.finding.Episodes {
 		if other.from < e.from {

@@ -77,6 +77,11 @@ COMMIT;`
 
 	plan := withCheck(t, newPlan(t, t.TempDir(), "clients=64", table, transfer), "SELECT sum(n) = 0 FROM s;")
 	require.Equal(t, "all checks passed", outcome(plan))
+
+	few := withCheck(t, newPlan(t, t.TempDir(), "clients=4", table, transfer), "SELECT sum(n) = 0 FROM s;")
+	stuck, err := run.AddSteps(few, "at 5s disk db-m/wal stall")
+	require.NoError(t, err)
+	require.Contains(t, outcome(stuck), "progress broken")
 }
 
 // findOutcome runs a script under the faults of generated plans until a run's outcome satisfies wanted.

@@ -93,7 +93,7 @@ func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
 
 	// Its locks would stall the other clients, for which the database would be blamed.
 	c.conns = slices.DeleteFunc(c.conns, func(conn AppConn) bool { return conn.Wire.Broken() != nil })
-	if slices.ContainsFunc(c.conns, func(conn AppConn) bool { return conn.Wire.TxStatus() != 'I' }) {
+	if c.isInTransaction() {
 		return checkers.Aborted, errors.New("an operation has returned with its transaction open; end it with Commit or Rollback")
 	}
 
@@ -106,8 +106,16 @@ func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
 
 // Sleep pauses the client in simulated time.
 func (c *AppClient) Sleep(d time.Duration) {
+	if c.isInTransaction() { // others may have to wait for its locks
+		c.env.WorkUntil = max(c.env.WorkUntil, c.m.Now()+d)
+	}
+
 	c.interpreter.Slept += d
 	c.interpreter.Sleep(d)
+}
+
+func (c *AppClient) isInTransaction() bool {
+	return slices.ContainsFunc(c.conns, func(conn AppConn) bool { return conn.Wire.Broken() == nil && conn.Wire.TxStatus() != 'I' })
 }
 
 // AppConn is a connection of an AppClient.
