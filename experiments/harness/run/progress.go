@@ -138,7 +138,13 @@ func (x *Checked) describeUnfinished() string {
 
 // AnyClientCommitted reports whether a client's operation committed in a span of time.
 func (x *Checked) AnyClientCommitted(from, to time.Duration) bool {
-	return slices.ContainsFunc(x.Recorder.History.Ops, func(o checkers.Op) bool {
-		return o.Worker > 0 && o.Outcome == checkers.Committed && from <= o.End && o.End <= to
-	})
+	for _, o := range x.Recorder.History.Ops {
+		if o.Start > to { // the history is in order of the calls
+			break
+		}
+		if o.Worker > 0 && o.Outcome == checkers.Committed && from <= o.End && o.End <= to {
+			return true
+		}
+	}
+	return false
 }
