@@ -31,7 +31,7 @@ func TestVacuousChecksAreNotListedAsPassed(t *testing.T) {
 
 func TestRestoreIsNamedAsCause(t *testing.T) {
 	stdout, _, _ := call("replay", "../../docs/full-page-writes/snapshot-data-first.plan")
-	require.Regexp(t, `cause: +"restore db-m"; the settings? wal.segment=16KiB`, stdout)
+	require.Regexp(t, `cause: +"restore db-m"; the settings wal.segment=16KiB, think=4ms and\s+writes=90\n`, stdout)
 }
 
 func TestUntilNamesTheBootOfWALPositions(t *testing.T) {
