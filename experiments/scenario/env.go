@@ -88,8 +88,7 @@ type Env struct {
 	// AuditSteps is incremented by a final audit for each page or group of keys that it has read.
 	// AuditTimeout counts from the last step, so a slow audit is not taken for a stuck one.
 	AuditSteps int
-	// WorkUntil is optionally raised to the end of work that neither commits nor reads a page, such as a step
-	// of restoring a snapshot. The check "progress" then takes the server for slow, not stuck.
+	// WorkUntil is the latest time that NoteWork was given.
 	WorkUntil time.Duration
 	// AuditExtension is added to the timeout of a request of the final audit, so that the run decides when to give up.
 	AuditExtension time.Duration
@@ -268,3 +267,7 @@ func (e *Env) ReplicaPatience(underStress time.Duration) time.Duration {
 	}
 	return underStress
 }
+
+// NoteWork reports work that lasts until some time, and neither commits nor reads a page, such as a step
+// of restoring a snapshot. The check "progress" then takes the server for slow, not stuck.
+func (e *Env) NoteWork(until time.Duration) { e.WorkUntil = max(e.WorkUntil, until) }

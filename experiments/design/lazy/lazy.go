@@ -77,7 +77,7 @@ func (in *instance) bootStore(m host.Machine) {
 // countTransfer reports the chunks that a starting writer uploads or loads as work. That takes longer with more data.
 func (in *instance) countTransfer(mark string) {
 	if in.starting && (mark == "objects.put" || mark == "lazy.fetched" || mark == "lazy.filled") {
-		in.env.WorkUntil = max(in.env.WorkUntil, in.env.Recorder.Now())
+		in.env.NoteWork(in.env.Recorder.Now())
 	}
 }
 

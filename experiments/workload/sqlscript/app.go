@@ -107,7 +107,7 @@ func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
 // Sleep pauses the client in simulated time.
 func (c *AppClient) Sleep(d time.Duration) {
 	if c.isInTransaction() { // others may have to wait for its locks
-		c.env.WorkUntil = max(c.env.WorkUntil, c.m.Now()+d)
+		c.env.NoteWork(c.m.Now() + d)
 	}
 
 	c.interpreter.Slept += d

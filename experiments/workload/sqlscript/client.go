@@ -79,7 +79,7 @@ func (w *workload) newClient(m host.Machine, router *scenario.Router, worker int
 		c.interpreter.Sleep = func(length time.Duration) {
 			w.env.Recorder.Narrative.Sleeps(worker, length)
 			if c.conn != nil && c.conn.TxStatus() != 'I' { // others may have to wait for its locks
-				w.env.WorkUntil = max(w.env.WorkUntil, m.Now()+length)
+				w.env.NoteWork(m.Now() + length)
 			}
 			m.Sleep(length)
 		}

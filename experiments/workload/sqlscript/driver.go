@@ -80,7 +80,7 @@ type sleepingMachine struct {
 }
 
 func (m sleepingMachine) Sleep(d time.Duration) {
-	m.env.WorkUntil = max(m.env.WorkUntil, m.Now()+d)
+	m.env.NoteWork(m.Now() + d)
 	m.Machine.Sleep(d)
 }
 
