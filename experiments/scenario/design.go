@@ -36,7 +36,7 @@ type Design struct {
 	ReadSettings func(*Values) any
 	// IneffectiveSettings optionally describes the settings that do nothing without another one.
 	IneffectiveSettings func(*Values) []string
-	// Facts optionally returns what "tornpage list" says about the design under some settings.
+	// Facts optionally returns what "tornpage list" says about the design under some settings. The playground's heading has the first.
 	Facts func(*Values) []Fact
 	// CanMissCommits optionally reports whether, under some settings, a recovery's quorum need not meet that of a commit.
 	CanMissCommits func(*Values) bool

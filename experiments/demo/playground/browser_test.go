@@ -185,6 +185,7 @@ func checkQuorumLoss(b tab) {
 	b.awaitIdle()
 
 	// Both faults last from 100 to 160 ms. One is added by keyboard and one by mouse.
+	b.eval(`document.getElementById("fault-duration").value = 60`)
 	b.eval(`document.querySelector('[data-target="zone c"]').focus()`)
 	// Unlike a keyboard, KeyEvent would also type into the dialog that the key opens.
 	_, err := chromedp.Call(b.ctx, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "Enter"})

@@ -60,7 +60,7 @@ func (s Site) addIndex(ctx context.Context, checkout string) error {
 	if err != nil {
 		return err
 	}
-	data := pageData{Worker: string(support) + readAssets("worker.js")}
+	data := pageData{Worker: string(support) + readAssets("worker.js"), Quorums: describeQuorums(), QuorumPlan: quorumPlan}
 	if data.Tradeoff, err = tradeoff.NewPage(); err != nil {
 		return err
 	}
@@ -99,8 +99,10 @@ func (s Site) addSimulator(ctx context.Context, checkout, name, tags string) err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	file := filepath.Join(dir, name)
+
+	// Without inlining outside the engine and the simulator, the download is about 400 kB smaller.
 	if _, err := runGo(ctx, checkout, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-tags="+tags, "-o", file,
-		"./experiments/demo/playground/internal/wasm"); err != nil {
+		"-gcflags=tornpage/experiments/...=-l", "-gcflags=tornpage/faults/...=-l", "./experiments/demo/playground/internal/wasm"); err != nil {
 		return err
 	}
 	wasm, err := os.ReadFile(file)

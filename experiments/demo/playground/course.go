@@ -13,6 +13,9 @@ import (
 	"tornpage/experiments/demo"
 	"tornpage/experiments/demo/playground/internal/inspect"
 	"tornpage/experiments/demo/playground/internal/simulate"
+	"tornpage/experiments/design/quorum"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
 //go:embed course.json
@@ -29,6 +32,7 @@ const (
 // stop is one lesson of the course. course.json has its words and parts, and runCourse adds the rest, in the JSON of demo.Lesson.
 type stop struct {
 	demo.Demo
+	Designer   bool               `json:"designer,omitempty"` // its takeaway offers to design a quorum
 	Parts      []part             `json:"parts,omitempty"`
 	Steps      []step             `json:"steps"`
 	Runs       []demo.Run         `json:"runs"`
@@ -91,6 +95,20 @@ func runCourse() (course []*stop, err error) {
 		s.Parts = nil
 	}
 	return course, nil
+}
+
+// quorumPlan is the plan in which a student's quorum.scheme is tried.
+const quorumPlan = "tornpage plan 1\nscenario quorum/register clients=2 think=10ms\nconfig quorum.scheme=%s\nseed 1\n"
+
+// describeQuorums returns what each choice of a write and a read quorum among six copies survives, by its quorum.scheme.
+func describeQuorums() map[string][]scenario.Fact {
+	all := map[string][]scenario.Fact{}
+	for choice := range 6 * 6 {
+		scheme := fmt.Sprintf("%d/6+read%d", 1+choice/6, 1+choice%6)
+		plan := faults.Plan{Config: []faults.KV{{Key: "quorum.scheme", Value: scheme}}}
+		all[scheme] = quorum.Design().Facts(scenario.NewValues(plan, nil))[2:] // without the sizes and the members
+	}
+	return all
 }
 
 // add appends the steps of a part, for the first write from a time on. After an error the stop is unchanged.

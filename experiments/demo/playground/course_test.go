@@ -155,7 +155,7 @@ func nodesWithGaps(t *testing.T, plan string, at time.Duration) (nodes []string)
 			continue
 		}
 		for _, place := range scene.View.Write.Disk {
-			if slices.Contains(place.Boxes, inspect.Box{"missing", "gap"}) && !slices.Contains(nodes, place.Server) {
+			if strings.Contains(fmt.Sprint(place.Boxes), "gap") && !slices.Contains(nodes, place.Server) {
 				nodes = append(nodes, place.Server)
 			}
 		}

@@ -54,6 +54,7 @@ func checkTornPage(b tab, design string) {
 	b.startPlan(fmt.Sprintf("%s%s\nseed %d\n", header, scenario, r.Result.Plan.Seed))
 	b.awaitIdle()
 	b.click(`[data-target="db"]`)
+	b.eval(`(input => { input.value = 60; input.dispatchEvent(new Event("input", { bubbles: true })); })(document.getElementById("fault-duration"))`)
 	b.click("#fault-add")
 	b.awaitIdle()
 	b.awaitCauses()

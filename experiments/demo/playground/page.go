@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/demo"
 	"tornpage/experiments/demo/playground/internal/tradeoff"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/scenario"
 	"tornpage/internal/htmlreport"
 )
 
@@ -17,17 +18,19 @@ var web embed.FS
 
 // viewerScripts share one scope, in this order.
 var viewerScripts = []string{"common.js", "cluster.js", "wal.js", "charts.js", "figures.js", "page.js", "write.js", "mechanisms.js",
-	"undolog.js", "story.js", "inspector.js", "player.js", "lesson.js", "follow.js", "simulator.js", "faults.js", "menu.js", "tradeoff.js", "app.js"}
+	"undolog.js", "story.js", "inspector.js", "player.js", "lesson.js", "follow.js", "quorum.js", "simulator.js", "faults.js", "menu.js", "tradeoff.js", "app.js"}
 
 // pageData is what the viewer starts from.
 type pageData struct {
-	Lessons    []*demo.Lesson         `json:"lessons"`
-	Recordings []*recording.Recording `json:"recordings,omitempty"` // lecture pages only
-	Scenarios  []string               `json:"scenarios,omitempty"`  // the playground only
-	Incidents  []incident             `json:"incidents,omitempty"`  // the playground only
-	Course     []*stop                `json:"course,omitempty"`     // the playground only
-	Worker     string                 `json:"worker,omitempty"`     // the playground's worker script
-	Tradeoff   *tradeoff.Page         `json:"tradeoff,omitempty"`   // the playground only
+	Lessons    []*demo.Lesson             `json:"lessons"`
+	Recordings []*recording.Recording     `json:"recordings,omitempty"` // lecture pages only
+	Scenarios  []string                   `json:"scenarios,omitempty"`  // the playground only
+	Incidents  []incident                 `json:"incidents,omitempty"`  // the playground only
+	Course     []*stop                    `json:"course,omitempty"`     // the playground only
+	Quorums    map[string][]scenario.Fact `json:"quorums,omitempty"`    // the playground only
+	QuorumPlan string                     `json:"quorumPlan,omitempty"` // the playground only
+	Worker     string                     `json:"worker,omitempty"`     // the playground's worker script
+	Tradeoff   *tradeoff.Page             `json:"tradeoff,omitempty"`   // the playground only
 }
 
 // WriteLecture writes a self-contained HTML file that steps through a lesson.

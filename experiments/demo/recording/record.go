@@ -74,6 +74,12 @@ func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) 
 		return nil, fmt.Errorf("at most %s events can be shown, and the run has more; lower ops, or run it with tornpage replay", format.Count(maxEvents))
 	}
 	r.finish(result)
+
+	if describe := sc.Design().Facts; describe != nil {
+		if facts := describe(scenario.NewValues(p, nil)); len(facts) > 0 {
+			out.About = strings.Replace(out.About, "; ", ": "+facts[0].Value+"; ", 1)
+		}
+	}
 	return out, nil
 }
 
@@ -127,6 +133,11 @@ func (r *recorder) addNodes(w *sim.World) {
 		for _, zone := range w.Zones() {
 			if slices.Contains(w.MachinesIn(zone), n.Machine) {
 				n.Zone = zone
+			}
+		}
+		for _, d := range r.topology.Dependencies {
+			if slices.Contains(d.Nodes, name) {
+				n.Copies = d.Copies
 			}
 		}
 		r.Nodes = append(r.Nodes, n)
@@ -201,6 +212,15 @@ func (r *recorder) finish(m *run.Traced) {
 			})
 		}
 	}
+	for _, step := range record.Steps {
+		if action := step.Action.String(); !step.IsFault() && action != "quiet" {
+			r.Actions = append(r.Actions, Fault{Action: action, From: step.From, To: step.From})
+		}
+	}
+	for _, auditor := range r.topology.Auxiliary {
+		r.Node(auditor.Name).Log = nil // it stores WAL only for the final audit
+	}
+
 	for _, v := range slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous) {
 		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(experiments.Catalog().Empty().Harness(), v.Check), v.What, v.Details})
 	}

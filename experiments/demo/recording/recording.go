@@ -38,6 +38,7 @@ type Recording struct {
 	Nodes     []*Node   `json:"nodes"`
 	Messages  []Message `json:"messages"`
 	Faults    []Fault   `json:"faults"`
+	Actions   []Fault   `json:"actions"` // the plan's other steps, such as a switchover
 	Gauges    []*Gauge  `json:"gauges"`
 	// Commits holds the time and latency of each write acknowledged to a client.
 	Commits Series `json:"commits"`
@@ -82,6 +83,7 @@ type Node struct {
 	Machine string   `json:"machine"`
 	Disks   []string `json:"disks"`
 	Client  bool     `json:"client"`
+	Copies  int      `json:"-"`      // how many nodes of its kind store each record; 0 if the design does not say
 	Up      Series   `json:"up"`     // 1 while the process runs, otherwise 0
 	Writer  Series   `json:"writer"` // 1 from its recovery as the writer until another node takes over
 	// Log lists the WAL records that reached this node's disks, in the order they were synced.
@@ -105,9 +107,11 @@ type WALRecord struct {
 	Image        bool          `json:"image,omitempty"` // it has a full-page image
 	Commit       bool          `json:"commit,omitempty"`
 	Acknowledged time.Duration `json:"acknowledged,omitempty"` // when a client learned of the commit, or 0
-	XID          uint32        `json:"-"`
-	Op           *checkers.Op  `json:"-"` // that was acknowledged
-	Required     int           `json:"-"` // how many nodes must sync a commit; 0 if the design does not say
+	crashes      int           // of the world before it was appended
+	bytes        int
+	XID          uint32       `json:"-"`
+	Op           *checkers.Op `json:"-"` // that was acknowledged
+	Required     int          `json:"-"` // how many nodes must sync a commit; 0 if the design does not say
 }
 
 // Message is a datagram or a message on a connection.

@@ -16,7 +16,7 @@ import (
 
 // Line is a sentence about a run, and where to look for what it says.
 type Line struct {
-	Kind   string        `json:"kind"` // of a statement; or "headline", "cause", "note" or "event" of a failure
+	Kind   string        `json:"kind"` // of a statement; "commits" or "resumed"; or "headline", "cause", "note" or "event" of a failure
 	Text   string        `json:"text"` // it may have line breaks
 	At     time.Duration `json:"at"`
 	Until  time.Duration `json:"until"`
@@ -37,6 +37,7 @@ func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 	if !r.measured.Worst().Green() {
 		r.tellFailure(sc, withCauses)
 	}
+	r.tellCommits()
 	for _, s := range r.measured.Statements() {
 		line := Line{Kind: string(s.Kind), Text: s.Text, At: s.From, Until: s.To, Server: r.serverOf(s.Server, s.From)}
 		fault := slices.IndexFunc(r.Faults, func(f Fault) bool { return s.From <= f.From && f.From < s.To })

@@ -27,6 +27,9 @@ type walTracker struct {
 	crcSeen  [1 << 16]bool // by a checksum's low half; avoids most lookups in byCRC
 	unsynced map[sim.FileID][]diskWrite
 	stored   map[storedRecord]int // index in the node's Log
+
+	// split is a record of the writer of which only the part in one segment file is synced. Its node is nil if there is none.
+	split storedRecord
 }
 
 type liveRecord struct {
@@ -54,7 +57,7 @@ func (t *walTracker) now() time.Duration { return t.env.World.Now() }
 func (t *walTracker) append(m *wal.MTR, end wal.LSN) {
 	index := len(t.out.Records)
 	t.events = append(t.events, t.env.World.Event())
-	record := WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never, XID: m.XID()}
+	record := WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never, XID: m.XID(), bytes: int(m.Len()), crashes: len(t.env.World.Crashes())}
 	record.Commit = m.Rmgr() == wal.RmgrTransaction && m.Info()&wal.XactOpMask == wal.InfoCommit
 	if record.Commit && t.rule != nil && !t.rule.LastUnsynced {
 		record.Required = t.rule.Required(t.now())
@@ -143,6 +146,12 @@ func (t *walTracker) nodeOn(machine string) *Node {
 }
 
 func (t *walTracker) findRecords(node *Node, data []byte) {
+	if t.split.node == node {
+		if t.split.node = nil; t.out.Records[t.split.record].crashes == len(t.env.World.Crashes()) {
+			t.store(node, t.split.record)
+		}
+	}
+
 	for ; len(data) >= 4; data = data[1:] {
 		crc := binary.LittleEndian.Uint32(data)
 		if !t.crcSeen[uint16(crc)] {
@@ -152,10 +161,20 @@ func (t *walTracker) findRecords(node *Node, data []byte) {
 		if !known {
 			continue
 		}
-		if i, seen := t.stored[storedRecord{node, record}]; !seen || node.Log[i].Lost != Never {
-			t.stored[storedRecord{node, record}] = len(node.Log)
-			node.Log = append(node.Log, Copy{Record: record, Synced: t.now(), Lost: Never})
+
+		const header = 24 // the checksum lies in it
+		if node.Writer.At(t.now()) == 1 && len(data)+header < t.out.Records[record].bytes {
+			t.split = storedRecord{node, record}
+		} else {
+			t.store(node, record)
 		}
+	}
+}
+
+func (t *walTracker) store(node *Node, record int) {
+	if i, seen := t.stored[storedRecord{node, record}]; !seen || node.Log[i].Lost != Never {
+		t.stored[storedRecord{node, record}] = len(node.Log)
+		node.Log = append(node.Log, Copy{Record: record, Synced: t.now(), Lost: Never})
 	}
 }
 

@@ -44,7 +44,7 @@ var (
 func Design() scenario.Design {
 	const longFork = "Neon runs PostgreSQL, so its writer can probably show commits in another order than a replica (a long fork)."
 	return scenario.Design{
-		Name: "lake", About: "a stateless writer over three safekeepers, sharded pageservers and an object store (Neon, Lakebase)",
+		Name: "lake", About: "a stateless writer over safekeepers, sharded pageservers and an object store (Neon, Lakebase)",
 		Checks: checkDescriptions, Notes: notes,
 		Marks: scenario.MarkMeanings{
 			"safekeeper.recovered":   {Event: scenario.LogGapFilled, Source: "a peer"},

@@ -18,6 +18,9 @@ import (
 var zonesCheck = scenario.Check{Name: "zones", Rule: "every current zone has every acknowledged write",
 	Violation: "A rule of mirroring between zones was violated."}
 
+// StaleGauge is 1 for a volume server while commits do not wait for its zone.
+const StaleGauge = "stale"
+
 // zoneChecker verifies that every zone that may be current has every acknowledged entry, and that no
 // writer attaches in a stale zone. It watches the writes to the register, and the answers of the volume servers.
 //
@@ -96,6 +99,15 @@ func (c *zoneChecker) noteStored(by string, next volume.Register) {
 	c.stored, c.reservedBy = next, by
 	if next.Alone != "" {
 		c.staleUntil = faults.Never
+	}
+
+	for _, z := range zones {
+		var stale int64
+		if !isCurrent(next, z) {
+			stale = 1
+		}
+		c.env.Gauge(z.volume, StaleGauge, stale)
+		c.env.Gauge(z.mirror, StaleGauge, stale)
 	}
 }
 

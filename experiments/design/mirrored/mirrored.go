@@ -84,6 +84,7 @@ func Design() scenario.Design {
 			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readDegrade), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
 		ReadSettings: func(v *scenario.Values) any { return ha.ReadConfig(v) },
 		Faults:       targets, Build: build,
+		Facts:      facts,
 		Variants:   [][]faults.KV{{{Key: "mirrored.failover", Value: "off"}}},
 		ModelledOn: map[string]string{"mirrored": "RDS Multi-AZ", "mirrored mirrored.failover=off": scenario.OwnVariant},
 		CellNotes: []scenario.CellNote{{Row: "mirrored mirrored.failover=off", Guarantees: scenario.DurableAfterFailover,
@@ -94,6 +95,12 @@ func Design() scenario.Design {
 			Design: "mirrored", Commit: scenario.VolumeFlush, Roles: map[string]string{"vol": "volume", "mir": "volume"},
 		},
 	}
+}
+
+// facts implements Design.Facts.
+func facts(v *scenario.Values) []scenario.Fact {
+	const rule = "a commit needs all 4 copies, but only its own zone's 2 once the other zone has been silent for %s (%v)"
+	return []scenario.Fact{{Name: "copies", Value: fmt.Sprintf(rule, degradeKey, readDegrade(v))}}
 }
 
 // describeRegister describes a write of the record that says which zones are current.

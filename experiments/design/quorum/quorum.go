@@ -41,7 +41,7 @@ func Design() scenario.Design { return singleWriterDesign(nil) }
 
 func singleWriterDesign(fixed *quorums) scenario.Design {
 	return volumeDesign(scenario.Design{
-		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
+		Name: "quorum", About: "a writer that sends its WAL to a quorum of storage nodes in several zones (Aurora)",
 		Faults:     func(uses scenario.Features) scenario.Faults { return singleWriterFaults(uses, fixed) },
 		RealSystem: longForkNote.Text,
 		ModelledOn: map[string]string{"quorum": "Aurora's storage"}, CellNotes: singleWriterNotes(),

@@ -196,7 +196,13 @@ func (s *settings) facts() []scenario.Fact {
 		repair = "whatever commits survive; more only with a read quorum, and spares in the right zones"
 	}
 
+	sizes := q.scheme.Quorums()
+	if s.quorum.Rebuild == 0 || !q.scheme.Repairable() {
+		sizes += ", no storage monitor"
+	}
+
 	return []scenario.Fact{
+		{Name: "quorums", Value: sizes},
 		{Name: "members of the first group", Value: strings.Join(members, ", ")},
 		{Name: "every read meets every write", Value: overlap},
 		{Name: "commits survive the loss of", Value: q.survives(commits)},

@@ -223,7 +223,7 @@ func (w *writer) writeLogGaps() {
 func (w *writer) describeCatchUps(g *logGaps, s *Statement) (clauses []string) {
 	c := g.largest()
 	s.Server = c.process
-	repair := "caught up from " + format.List(c.sources)
+	repair := "caught up from " + strings.Join(c.sources, ", then from ")
 	if c.records > 0 && len(c.sources) == 1 {
 		repair = fmt.Sprintf("fetched %s from %s", format.Plural(c.records, "missing WAL record"), c.sources[0])
 		s.Numbers["records"] = int64(c.records)

@@ -8,7 +8,7 @@ const NOTE_WORDS = 30; // above the panels; the checks list the notes in full
 const page = JSON.parse($("data").textContent);
 const simulator = page.worker ? new Simulator(page.worker, page.scenarios, setStatus) : null;
 const player = new Player(simulator && selectTarget);
-const edits = simulator ? openStorage("sessionStorage") : {}; // its draft is the text of a plan that was edited, but not run
+const edits = simulator ? openStorage("sessionStorage") : {}; // by the text of a plan, its edited text that has not been run
 const inspector = (player.inspector = simulator && new Inspector(player, inspect));
 const lessonRuns = new Map(page.recordings?.map((run) => [run.plan, normalize(run)])); // by plan text
 const tradeoff = page.tradeoff && new TradeoffPage(page.tradeoff, predict);
@@ -156,18 +156,19 @@ function showScreen(mode, { title, about = "", choice, notes = [], source, fix }
   $("runs").hidden = !stage || stage.lesson.runs.length < 2;
 }
 
-/** @param {string} plan goes into the editor, unless that has edits. Those stay until they are run or discarded. */
+/** @param {string} plan goes into the editor, unless it has edits. Those stay with it until they are run or discarded. */
 function showPlan(plan) {
   shownPlan = plan;
-  if (edits.draft === plan) delete edits.draft;
-  const text = edits.draft ?? plan;
+  if (edits[plan] === plan) delete edits[plan];
+  const text = edits[plan] ?? plan;
   if ($("plan").value !== text) $("plan").value = text; // during typing, that would clear the undo history
   $("draft").hidden = text === plan;
 }
 
 /** @param {string} text */
 function editPlan(text) {
-  edits.draft = text;
+  edits[shownPlan] = text;
+  if (text === shownPlan) $("error").hidden = true;
   showPlan(shownPlan);
 }
 
@@ -198,7 +199,8 @@ async function openPlan(input, { time, selection, request, edit = true } = {}) {
   const run = unfixed === null ? null : await simulate(input, { ...request, tell: true, isFromEditor });
   if (!run && !edit && !pending) $("viewer").hidden = true; // the run before must not pass for that of the address
   if (!run) return;
-  if (input === edits.draft) delete edits.draft;
+  if (input === edits[shownPlan]) delete edits[shownPlan];
+  if (edits[shownPlan] && (request?.addSteps || request?.set)) edits[run.plan] = edits[shownPlan];
   scrollTo({ top: 0, behavior: "instant" });
   showScreen("plan", {
     title: run.scenario, about: `${capitalize(run.about).replace("; ", ". Workload: ")}.`, choice: menu.addressOf(designOf(run.scenario)),
@@ -277,6 +279,7 @@ function openAddress() {
   const integer = (name) => (/^\d+$/.test(state.get(name)) ? Number(state.get(name)) : undefined);
   const answers = state.get("answers")?.match(/-?\d+/g)?.map(Number) ?? [];
   $("fault").close();
+  $("quorum").close();
   if (tradeoff && state.has("tradeoff")) {
     showScreen("tradeoff", TRADEOFF);
     return tradeoff.open(state);
@@ -352,7 +355,8 @@ function enableEditing() {
   $("statement-page").onclick = () => openInspector(player.story.withPage);
   $("close-inspector").onclick = () => openInspector({});
   $("cancel").onclick = cancel;
-  $("run").onclick = () => openPlan($("plan").value, { time: player.time, selection: inspector.selection });
+  const typedPlan = () => ($("plan").value === shownPlan && addressedPlan) || $("plan").value; // an incident is known by its address
+  $("run").onclick = () => openPlan(typedPlan(), { time: player.time, selection: inspector.selection });
   $("random").onclick = () => openPlan($("plan").value, { request: { nextSeed: true } });
   $("plan").oninput = () => editPlan($("plan").value);
   $("discard").onclick = () => editPlan(shownPlan);

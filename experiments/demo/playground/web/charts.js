@@ -109,7 +109,7 @@ class TimelineView {
     const { rowHeight, faultRows } = TIMELINE;
     const { run, width } = this;
     const finalCut = { at: run.workloadEnd, until: run.workloadEnd, action: "final power cut" };
-    const visible = [...run.faults, finalCut].filter((fault) => fault.at < this.to && this.from <= fault.until);
+    const visible = [...run.faults, ...run.actions, finalCut].filter((fault) => fault.at < this.to && this.from <= fault.until);
     const rowEnds = [];
     let leftOver = 0;
     for (const faults of Map.groupBy(visible, faultGroup).values()) {

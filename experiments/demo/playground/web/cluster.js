@@ -8,6 +8,7 @@ const MAX_DRAWN_MESSAGES = 300;
 // A quorum volume with spares reports each storage node's part in it with this gauge.
 const MEMBER_GAUGE = "membership";
 const MEMBER_ROLES = ["spare", "being filled", "member"];
+const STALE_GAUGE = "stale"; // mirrored.StaleGauge
 
 /**
  * Returns the boxes of zones and the centres of nodes. Zones that do not fit side by side go on further rows.
@@ -162,7 +163,7 @@ class ClusterView {
     const key = since === undefined ? this.legendOf(0, run.end) : this.legendOf(since, notesAt);
     this.legend = svg("g", { class: "symbols" }, ...key.shapes);
     if (since !== undefined) this.links.forEach(({ shape, detour }) => shape.classList.toggle("quiet", Boolean(detour)));
-    draw(picture, width, key.bottom + 5, [...shapesOf(this.zones), ...shapesOf(this.links.values()), this.messages, ...shapesOf(this.nodes), this.legend]);
+    draw(picture, width, key.bottom + 5, [...shapesOf(this.zones), ...shapesOf(this.links.values()), ...this.zones.map(({ tag }) => tag), this.messages, ...shapesOf(this.nodes), this.legend]);
   }
 
   /** @type {(from: number, to: number) => void} */
@@ -193,15 +194,19 @@ class ClusterView {
 
   createZone({ name, x, y, width, height }) {
     const label = `zone ${name}`;
-    const shape = svg("g", { class: "zone" }, rect(x, y, width, height, "", 9), text(x + 8, y + 16, "muted", label));
-    return { label, shape: this.selectable(shape, { label, end: label }) };
+    const shape = svg("g", { class: "zone" }, rect(x, y, width, height, "", 9));
+
+    // The label lies above the links, so that a click on it means the zone.
+    const tag = svg("g", { class: "zone-label" }, rect(x + 4, y + 3, textWidth(label, 12) + 8, 18, "", 4), text(x + 8, y + 16, "muted", label));
+    tag.onclick = () => shape.onclick?.();
+    return { label, tag, shape: this.selectable(shape, { label, end: label }) };
   }
 
   createNode(node, { x, y }) {
     const { width, height } = sizeOf(node);
     const status = text(x, y + 19, "status small middle", "");
     const role = text(x, y + 6, "muted small middle", node.role);
-    const membership = this.run.gauges?.find((gauge) => gauge.node === node.name && gauge.name === MEMBER_GAUGE)?.values;
+    const [membership, stale] = [MEMBER_GAUGE, STALE_GAUGE].map((name) => this.run.gauges?.find((gauge) => gauge.node === node.name && gauge.name === name)?.values);
     const shape = svg("g", { class: "node" }, rect(x - width / 2, y - height / 2, width, height, "", node.client ? 12 : 6));
     if (node.client) {
       shape.append(text(x, y + 4, "middle", node.name));
@@ -210,7 +215,7 @@ class ClusterView {
       const isLong = textWidth(node.name, 14, true) > width - 4;
       shape.append(text(x, y - 8, isLong ? "bold middle" : "strong middle", node.name), role, status);
     }
-    return { node, role, membership, status, shape: this.selectable(shape, { label: node.name, end: node.name, node }) };
+    return { node, role, membership, stale, status, shape: this.selectable(shape, { label: node.name, end: node.name, node }) };
   }
 
   createLink(a, b, centres) {
@@ -226,13 +231,14 @@ class ClusterView {
     const faultOn = (node) => faults.find((fault) => !fault.peers.length && fault.nodes.includes(node.name));
     // A client also exits when it has finished its work.
     const isDown = (node) => !valueAt(node.up, time) && (!node.client || Boolean(faultOn(node)));
-    for (const { node, role, membership, status, shape } of this.nodes) {
+    for (const { node, role, membership, stale, status, shape } of this.nodes) {
       const fault = faultOn(node);
       if (membership) {
         const part = valueAt(membership, Math.max(time, membership[0].at)); // the first members are known once the volume opens
         role.textContent = MEMBER_ROLES[part];
         shape.classList.toggle("spare", MEMBER_ROLES[part] !== "member");
       }
+      if (stale) role.textContent = valueAt(stale, time) ? `stale ${node.role}` : node.role;
       shape.classList.toggle("down", isDown(node));
       shape.classList.toggle("impaired", Boolean(fault) && !isDown(node));
       if (this.notes[node.name] && time >= this.notesAt) status.textContent = this.notes[node.name];

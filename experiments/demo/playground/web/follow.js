@@ -58,6 +58,7 @@ class CourseStage extends Stage {
     if (last) progress[`tornpage.done.${page.course[this.stop - 1].title}`] = "yes";
     const cut = { plan, follow, cut: kind, stop: this.stop, back: index + 1, answers: this.answers };
     showWriteControls(isScene ? kind : "", this.stop, "Cut the power here", isScene && !earlierCut ? cut : null);
+    if (last && this.lesson.designer) Object.assign($("cut-power"), { textContent: "Design a quorum", ariaDisabled: false, onclick: openQuorumDialog });
     if (last) Object.assign($("next-step"), { ariaDisabled: false, textContent: `Next: ${this.onward.ariaLabel ?? this.onward.textContent}` });
     this.draw(false); // the room has changed
   }
@@ -104,6 +105,13 @@ class WriteStage extends Stage {
 async function openWrite(place, set) {
   const began = performance.now();
   const response = await ask(place.plan, { follow: { at: place.follow, cut: place.cut }, set });
+  if (!response && !$("error").hidden && !document.body.dataset.mode) {
+    // Nothing is on the screen after a reload, so the plan's run takes the write's place.
+    const reason = $("error").textContent;
+    history.replaceState(null, "", addressOf({ plan: place.plan }));
+    await openAddress();
+    showError(reason);
+  }
   if (!response) return;
   setStatus(`Simulated in ${((performance.now() - began) / 1000).toFixed(1)} s`);
 

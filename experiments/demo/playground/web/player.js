@@ -26,6 +26,7 @@ function listEvents(run) {
 
 // A drawing gets the first of these scales at which it fits its panel.
 const PANEL_SCALES = [1.6, 1.45, 1.3, 1.2, 1.1, 1, 0.92, 0.85];
+const MIN_CLUSTER_SCALE = 0.83; // its smallest labels then have 9 pixels
 const CROWDED_STRETCH = 0.5; // a cluster that has to shrink also gives up some of its gaps
 const MIN_MAGNIFIED_WIDTH = 400; // a narrower drawing would be crowded
 
@@ -76,7 +77,7 @@ class Player {
   load(run, time) {
     $("viewer").hidden = false;
     if (run === this.run) return;
-    const [from, to] = interestingSpan(run);
+    const [from, to] = interestingSpan(run, time);
     Object.assign(this, { run, time, span: [from, Math.min(to, run.end)] });
     this.inspector?.load(run);
     this.story.load(run.story ?? []);
@@ -91,6 +92,7 @@ class Player {
   layOut() {
     const focused = document.activeElement?.dataset.target;
     $("panels").classList.toggle("inspecting", this.inspecting);
+    $("panels").style.minHeight = "";
     $("panels").style.setProperty("--above", `${document.body.dataset.mode === "plan" ? $("first-screen").offsetHeight : 0}px`);
 
     // The timeline comes first, because the other panels get the height that it leaves.
@@ -99,6 +101,10 @@ class Player {
       const stretch = width > widthOf("cluster") ? CROWDED_STRETCH : 1;
       return new ClusterView($("cluster"), this.run, width, { onSelect: this.onSelect, stretch });
     });
+
+    // In a low window the page scrolls a little, so that the cluster's labels stay legible.
+    const lacking = MIN_CLUSTER_SCALE * $("cluster").viewBox.baseVal.height - $("cluster").parentElement.clientHeight;
+    if (lacking > 0 && !this.inspecting) $("panels").style.minHeight = `${$("panels").offsetHeight + lacking}px`;
     this.wal = this.inspecting ? null : fillPanel("wal", [this.run.commits.at(-1)?.at ?? 0, this.time], (width) => new WALView($("wal"), this.run, width));
     if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
     this.show(this.time);

@@ -4,11 +4,14 @@
 
 const HEADLINE_WORDS = 50;
 // The first of these kinds that a run has is its headline.
-const HEADLINE_KINDS = ["headline", "lost-commits", "stall", "refused-writes", "read-outage", "failover", "torn-pages", "anomalies", "slowdown", "log-gap",
+const HEADLINE_KINDS = ["headline", "lost-commits", "commits", "stall", "refused-writes", "read-outage", "failover", "torn-pages", "anomalies", "slowdown", "log-gap",
   "server-events", "untested-steps"];
 
 // What a run says in place of an incident's decisive statement, if it has none of that kind.
-const ABSENCES = { headline: "No check failed.", "lost-commits": "No acknowledged commit was lost.", stall: "Commits did not stall.", "server-events": "No server exited or restarted." };
+const ABSENCES = {
+  headline: "No check failed.", "lost-commits": "No acknowledged commit was lost.", stall: "Commits did not stall.",
+  "server-events": "No server exited or restarted.", "refused-writes": "No write was refused.", "torn-pages": "No page was torn.",
+};
 
 /** @type {(line: Line) => string} its first line, without the scenario and the seed */
 const summarize = ({ text }) => text.replace(/^\S+ seed \d+: \S+ \S+: |^What the servers did:\s*/, "").split("\n")[0];
@@ -86,6 +89,10 @@ class Story {
       $("statement-details").textContent = `After: ${line?.kind === decisive ? summarize(line) : ABSENCES[decisive] ?? "This did not happen."}`;
     }
 
+    const paragraph = $("statement").parentElement;
+    $("story").classList.remove("long");
+    $("story").classList.toggle("long", paragraph.scrollHeight > paragraph.clientHeight);
+
     $("to-headline").hidden = !this.opened;
     $("to-headline").textContent = before ? "Before and after" : "Headline";
 
@@ -103,18 +110,19 @@ class Story {
 /**
  * Returns the span on which the timeline opens: the faults, the stalls that ended and a failure, or else the workload.
  * @param {object} run
+ * @param {number} moment at which the run opens
  * @returns {[number, number]}
  */
-function interestingSpan({ faults, story, commits, workloadEnd }) {
+function interestingSpan({ faults, actions, story, commits, workloadEnd }, moment) {
   const lastCommit = commits.at(-1)?.at ?? workloadEnd;
-  const effects = story.filter(({ kind }) => ["stall", "read-outage", "failover", faults.length ? "headline" : "event"].includes(kind));
+  const effects = story.filter(({ kind }) => ["commits", "stall", "read-outage", "failover", faults.length ? "headline" : "event"].includes(kind));
   const times = [
-    ...faults.flatMap(({ at, until }) => [at, until]).filter((time) => time < workloadEnd),
+    ...[...faults, ...actions].flatMap(({ at, until }) => [at, until]).filter((time) => time < workloadEnd),
     ...effects.flatMap(({ at, until }) => [at, until || at]).filter((time) => time <= lastCommit),
   ];
   if (!times.length) return [0, 1.05 * lastCommit];
 
-  const [from, to] = [Math.min(...times), Math.max(...times)];
+  const [from, to] = [Math.min(moment, ...times), Math.max(moment, ...times)];
   const margin = Math.max((to - from) / 4, (faults.length ? 30 : 5) * MILLISECOND);
   return [Math.max(0, from - margin), to + margin];
 }

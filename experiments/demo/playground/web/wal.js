@@ -44,7 +44,7 @@ class WALView {
     if (this.run.records.length) this.drawLogs(time);
     else this.drawValue("Commits acknowledged to clients", countUntil(this.run.commits, time));
     for (const { node, name, values } of this.only ? [] : this.run.gauges) {
-      if (name === MEMBER_GAUGE) continue; // the cluster diagram shows it
+      if (name === MEMBER_GAUGE || name === STALE_GAUGE) continue; // the cluster diagram shows these
       this.drawValue(node ? `${node}: ${name}` : name, countUntil(values, time) ? valueAt(values, time) : "–");
     }
     // The whole panel never shrinks, so that it stays in place during playback.

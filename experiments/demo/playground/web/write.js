@@ -56,11 +56,13 @@ function drawBoxes({ sectors = "", boxes, tone }, isOnDisk, left, y, width, heig
   const pitch = width / Math.max(4, (boxes ?? sectors).length);
   if (!boxes) return [...sectors].map((age, i) => rect(left + i * pitch, y, pitch - 1.5, height, `box-${age === "n" ? "new" : "old"} ${tone}`, 2));
 
-  const shapes = boxes.flatMap(([kind, label], i) => (!kind ? [] : [
-    rect(left + i * pitch, y, pitch - 4, height, `box-${kind}`, 2),
-    text(left + (i + 0.5) * pitch - 2, y + height / 2 + 4, `small middle on-${kind}`, kind === "image" && pitch < 70 ? "image" : label),
-  ]));
-  const gap = boxes.findIndex(([kind]) => kind === "missing");
-  const end = left + pitch * (gap >= 0 ? gap : boxes.findLastIndex(([kind]) => kind) + 1) - 2;
+  // A label such as "gap, later" divides its box.
+  const parts = boxes.flatMap(([kind, labels], i) => (!kind ? [] : labels.split(", ").map((label, j, all) => (
+    { kind: all.length > 1 && label !== "gap" ? "old" : kind, label, x: left + (i + j / 2) * pitch, size: pitch / all.length }))));
+  const shapes = parts.flatMap(({ kind, label, x, size }) => [
+    rect(x, y, size - 4, height, `box-${kind}`, 2),
+    text(x + size / 2 - 2, y + height / 2 + 4, `small middle on-${kind}`, kind === "image" && pitch < 70 ? "image" : label),
+  ]);
+  const end = (parts.find(({ kind }) => kind === "missing")?.x ?? left + pitch * (boxes.findLastIndex(([kind]) => kind) + 1)) - 2;
   return isOnDisk ? [...shapes, line(end, y - 2, end, y + height + 2, "synced-line")] : shapes;
 }

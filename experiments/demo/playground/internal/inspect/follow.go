@@ -12,6 +12,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/design/mirrored"
 	"tornpage/experiments/harness/pagehistory"
 	"tornpage/experiments/harness/run"
 	"tornpage/internal/format"
@@ -296,6 +297,7 @@ func (w *Write) logScenes() []Scene {
 
 	waited := formatTime(commit.Op.End - commit.Op.Start)
 	text := fmt.Sprintf("%s is told that its write has committed, %s after it asked.", w.client, waited)
+	text += w.describeStale(commit.Acknowledged)
 	answer := w.scene("answer", commit.Acknowledged, text, "committed after "+waited)
 	if len(copies) == 0 || copies[0].Synced > commit.Acknowledged {
 		answer.Text += " No disk is known to have the commit yet."
@@ -327,14 +329,30 @@ func (w *Write) logScenes() []Scene {
 			scenes = append(scenes, w.scene("waiting", at, text, fmt.Sprintf("no answer with %d of %d copies", count, n)))
 		}
 
+		// Spares keep WAL too, but not for the same group at the same time.
 		last := copies[n-1]
-		text = fmt.Sprintf("Now %d of the %d %ss have synced it. That is the write quorum: %s waits for their replies, and for no others.", n, len(logs), last.node.Role, writer)
-		if n == len(logs) {
+		members := min(len(logs), max(n, cmp.Or(last.node.Copies, len(logs))))
+		text = fmt.Sprintf("Now %d of the %d %ss have synced it. That is the write quorum: %s waits for their replies, and for no others.", n, members, last.node.Role, writer)
+		if n == members {
 			text = fmt.Sprintf("%s has synced the commit record too, and replies. %s answers the client only after that reply.", last.node.Name, writer)
 		}
-		scenes = append(scenes, w.scene("copies", last.Synced, text, ""))
+		scenes = append(scenes, w.scene("copies", last.Synced, text+w.describeStale(last.Synced), ""))
 	}
 	return slices.Concat(scenes, []Scene{answer}, w.lateScenes(copies[len(copies)-1], len(copies)))
+}
+
+// describeStale returns a sentence about the copies that commits do not wait for at a time, or "".
+func (w *Write) describeStale(at time.Duration) string {
+	var stale []string
+	for _, node := range w.run.Nodes {
+		if w.run.Gauge(node.Name, mirrored.StaleGauge).At(at) == 1 {
+			stale = append(stale, node.Name)
+		}
+	}
+	if stale == nil {
+		return ""
+	}
+	return fmt.Sprintf(" Commits no longer wait for %s, which are recorded as stale.", format.List(stale))
 }
 
 // lateScenes shows the last of several copies, if it takes twice as long as the client waited.
@@ -419,8 +437,10 @@ func (w *Write) readsOn(replica string) (table []TableRow, staleAt time.Duration
 		}
 		if read.Token < op.Token {
 			before, staleAt = append(before, TableRow{append(cells, "none of it"), "neutral"}), read.End
-		} else {
+		} else if slices.Equal(cells[1:], written[1:len(cells)]) {
 			after = append(after, TableRow{append(cells, "all of it"), "good"})
+		} else {
+			after = append(after, TableRow{append(cells, "a later write"), "good"})
 		}
 	}
 	return slices.Concat([]TableRow{{Cells: header}, {written, "good"}}, before[max(0, len(before)-2):], after[:min(1, len(after))]), staleAt

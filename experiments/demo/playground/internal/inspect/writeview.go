@@ -153,6 +153,15 @@ func (w *Write) logPlace(node *recording.Node, at time.Duration) Place {
 func (w *Write) markGaps(boxes []Box, node *recording.Node, at time.Duration, has func(record int) bool) {
 	eventually, pageCopies := w.run.Stored(node.Name, recording.Never-1), w.run.Marks(node.Name, pageCopyMark)
 
+	// A box that has some of its records shows them beside the gap.
+	earlier, later := "gap", "gap"
+	if boxes[earlierBox][0] != "" {
+		earlier = "earlier, gap"
+	}
+	if boxes[len(boxes)-1][0] != "" {
+		later = "gap, later"
+	}
+
 	hasLater := false
 	for i, r := range slices.Backward(w.run.Records) {
 		if r.Appended > at || r.Discarded <= at {
@@ -170,9 +179,9 @@ func (w *Write) markGaps(boxes []Box, node *recording.Node, at time.Duration, ha
 		case i == w.index:
 			boxes[commitBox] = Box{"missing", "missing"}
 		case i < w.index:
-			boxes[earlierBox] = Box{"missing", "gap"}
+			boxes[earlierBox] = Box{"missing", earlier}
 		default:
-			boxes[len(boxes)-1] = Box{"missing", "gap"}
+			boxes[len(boxes)-1] = Box{"missing", later}
 		}
 	}
 }

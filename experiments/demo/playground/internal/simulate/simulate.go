@@ -30,6 +30,8 @@ type Request struct {
 	Set []faults.KV `json:"set"`
 	// NextSeed replaces the plan with the one that its scenario draws for the next seed.
 	NextSeed bool `json:"nextSeed"`
+	// Hunt replaces a plan of the design quorum with one that loses a commit under the same settings.
+	Hunt bool `json:"hunt"`
 	// Tell adds the run's statements, and the explanation of a failure. Causes adds what only reruns show.
 	Tell   bool `json:"tell"`
 	Causes bool `json:"causes"`
@@ -80,7 +82,7 @@ func Run(req Request) Response {
 	plan := in.Plan
 	sc, err := experiments.Find(plan.Scenario)
 	if err != nil {
-		return Response{Error: err.Error(), UnknownScenario: strings.ToLower(plan.Scenario)}
+		return Response{Error: in.Locate(faults.ScenarioError(err)).Error(), UnknownScenario: strings.ToLower(plan.Scenario)}
 	}
 	if req.Inspect != nil {
 		r, err := recordPages(sc, plan)
@@ -91,6 +93,11 @@ func Run(req Request) Response {
 	}
 	if req.NextSeed {
 		plan = sc.Plan(plan.Seed + 1)
+	}
+	if req.Hunt {
+		if plan, err = huntLostCommit(sc, plan); err != nil {
+			return Response{Error: err.Error()}
+		}
 	}
 	if len(req.AddSteps) > 0 {
 		if plan, err = run.AddSteps(plan, req.AddSteps...); err != nil {
