@@ -120,5 +120,6 @@ at 150ms for 400ms power-off s4-m`
 	story := tell(t, menuPlan("quorum", "quorum.scheme=3/6", steps)).Story
 	i := slices.IndexFunc(story, func(l recording.Line) bool { return l.Kind == "server-events" })
 	require.GreaterOrEqual(t, i, 0)
-	require.Contains(t, story[i].Text, "and last restarted at 550ms", "db restarted at 170ms")
+	require.Contains(t, story[i].Text, "db lost power at 150ms, and restarted at 170ms")
+	require.Contains(t, story[i].Text, "s1, s2 and s4 lost power at 150ms, and restarted at 550ms")
 }

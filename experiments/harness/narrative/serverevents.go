@@ -32,7 +32,25 @@ type serverEvent struct {
 var digits = regexp.MustCompile(`[0-9][0-9A-Fa-f/]*`)
 
 // findServerEvents returns the events between the first fault and the final power cut, in order.
-func (d *detector) findServerEvents() (all []*serverEvent) {
+func (d *detector) findServerEvents() []*serverEvent {
+	// A count hides when each server restarted, so only a long list gets counts.
+	const mostLines = 12
+	all := d.groupServerEvents(false)
+	if len(all) > mostLines {
+		all = d.groupServerEvents(true)
+	}
+
+	slices.SortStableFunc(all, func(a, b *serverEvent) int { return cmp.Compare(a.times[0].from, b.times[0].from) })
+	for _, e := range all {
+		if e.step == 0 {
+			e.finding = d.observeEvent(e, all)
+		}
+	}
+	return all
+}
+
+// groupServerEvents returns one event for each line of the statement.
+func (d *detector) groupServerEvents(areTooMany bool) (all []*serverEvent) {
 	add := func(server string, at time.Duration, e serverEvent) {
 		// Without a fault, correct servers only take up their roles.
 		if d.Passed && !slices.ContainsFunc(d.faults, func(f Step) bool { return f.From <= at }) && e.what != diskFilled {
@@ -40,7 +58,7 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 		}
 
 		// A line counts the repetitions of one server, or names the servers that did the same at the same time.
-		// A generated plan has too many events for that, so its lines count those of all servers.
+		// A generated plan or a crash loop can have too many events for that, and its lines then count those of all servers.
 		isSimultaneous := func(other *serverEvent) bool {
 			return !other.isSpread && formatTime(other.times[0].from) == formatTime(at) && formatTime(other.restart) == formatTime(e.restart)
 		}
@@ -53,7 +71,7 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 				return other.reason == e.reason || e.isError
 			}
 			endsAlike := (other.restart >= d.cutAt) == (e.restart >= d.cutAt)
-			return other.reason == e.reason && (isSimultaneous(other) || isLarge && endsAlike)
+			return other.reason == e.reason && (isSimultaneous(other) || areTooMany && endsAlike)
 		})
 		if i < 0 {
 			i, all = len(all), append(all, &e)
@@ -81,13 +99,6 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 	for _, m := range d.Log.actions {
 		if what, reason, _ := strings.Cut(m.Source, ": "); !d.AfterFinalCrash(m.event) {
 			add(m.process, m.at, serverEvent{what: what, reason: reason, isEssential: m.Event == intervened})
-		}
-	}
-
-	slices.SortStableFunc(all, func(a, b *serverEvent) int { return cmp.Compare(a.times[0].from, b.times[0].from) })
-	for _, e := range all {
-		if e.step == 0 {
-			e.finding = d.observeEvent(e, all)
 		}
 	}
 	return all

@@ -220,14 +220,20 @@ func TestStatementsThatWereWrong(t *testing.T) {
 	}
 }
 
-// A plan with many steps gets one line for the events of several servers, which must then count them.
+// Only a run with many events gets one line for those of several servers, which must then count them.
 func TestSentencesGroupOnlyEqualEvents(t *testing.T) {
 	const plan = "scenario quorum/register\nseed 1\nat 150ms for 20ms power-off db-m\nat 150ms for 90ms power-off s1-m\n"
 	linesOf := func(text string) string { return strings.Join(traceText(t, text).Statements().Lines(), "\n") }
 
-	require.Regexp(t, `db lost power at 150ms, and restarted at 170ms\s+s1 lost power at 150ms, and restarted at 240ms`, linesOf(plan))
-	require.Contains(t, linesOf(plan+strings.Repeat("at 10ms for 1ms clock db-m skew=1ms\n", 7)),
-		"db and s1 lost power 2 times in all at 150ms, and last restarted at 240ms")
+	const exact = `db lost power at 150ms, and restarted at 170ms\s+s1 lost power at 150ms, and restarted at 240ms`
+	require.Regexp(t, exact, linesOf(plan))
+	require.Regexp(t, exact, linesOf(plan+strings.Repeat("at 10ms for 1ms clock db-m skew=1ms\n", 7)))
+
+	crowded := plan
+	for i, node := range strings.Fields("s2 s3 s4 s5 s6 s7 s8 s9 replica repair repair2") {
+		crowded += fmt.Sprintf("at %dms for 5ms kill %s\n", 300+10*i, node)
+	}
+	require.Contains(t, linesOf(crowded), "db and s1 lost power 2 times in all at 150ms, and last restarted at 240ms")
 }
 
 // A misdirected read excuses a standby that the writer turns away. A writer that has lost WAL does not.
