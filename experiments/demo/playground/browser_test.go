@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -77,7 +78,7 @@ func (b tab) eval(format string, args ...any) string {
 
 func (b tab) await(condition string) {
 	b.t.Helper()
-	_, err := chromedp.Run(b.ctx, chromedp.Poll[bool](condition, chromedp.WithPollingTimeout(0), chromedp.WithPollingInterval(50*time.Millisecond)))
+	_, err := chromedp.Run(b.ctx, chromedp.Poll[bool](condition, chromedp.WithPollingTimeout(5*time.Minute), chromedp.WithPollingInterval(50*time.Millisecond)))
 	require.NoError(b.t, err, condition)
 }
 
@@ -120,9 +121,12 @@ func (b tab) requireNativeHash() {
 	require.Equal(b.t, fmt.Sprintf("%016x", native.Hash), b.text("hash"))
 }
 
+// buildSite builds one site for all tests.
+var buildSite = sync.OnceValues(func() (Site, error) { return Build(context.Background(), "../../..", func() {}) })
+
 func TestPlaygroundInChromium(t *testing.T) {
 	b := newTab(t)
-	site, err := Build(t.Context(), "../../..", func() {})
+	site, err := buildSite()
 	require.NoError(t, err)
 	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 7_500_000, "bytes of the first download")
 

@@ -17,7 +17,7 @@ import (
 // TestSmallLaptopsInChromium does what a student would, in two small windows.
 func TestSmallLaptopsInChromium(t *testing.T) {
 	b, dir := newTab(t), t.TempDir()
-	site, err := Build(t.Context(), "../../..", func() {})
+	site, err := buildSite()
 	require.NoError(t, err)
 	require.NoError(t, site.Write(dir))
 	t.Log("bytes of the first download:", len(site[indexFile])+len(site["tornpage-core.wasm.gz"]))

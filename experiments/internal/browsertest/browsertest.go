@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -21,6 +20,7 @@ import (
 const chromiumEnv = "TORNPAGE_CHROMIUM"
 
 // Start starts Chromium, or skips the test if there is none or the tier is quick.
+// Only the flag -timeout limits the browser's life, since a test that compiles WebAssembly takes long on a busy machine.
 func Start(t testing.TB) context.Context {
 	t.Helper()
 	testtier.FullOnly(t)
@@ -41,8 +41,6 @@ func Start(t testing.TB) context.Context {
 	}
 	opts := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox)
 	ctx, cancel := chromedp.NewExecAllocator(context.Background(), opts...)
-	t.Cleanup(cancel)
-	ctx, cancel = context.WithTimeout(ctx, 10*time.Minute) // only a guard
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
 	t.Cleanup(cancel)
