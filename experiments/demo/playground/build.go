@@ -60,7 +60,7 @@ func (s Site) addIndex(ctx context.Context, checkout string) error {
 	if err != nil {
 		return err
 	}
-	data := pageData{Worker: string(support) + readAssets("worker.js"), Quorums: describeQuorums(), QuorumPlan: quorumPlan}
+	data := pageData{Worker: string(support) + readAssets("worker.js"), Quorums: describeQuorums()}
 	if data.Tradeoff, err = tradeoff.NewPage(); err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ const (
 // stop is one lesson of the course. course.json has its words and parts, and runCourse adds the rest, in the JSON of demo.Lesson.
 type stop struct {
 	demo.Demo
-	Designer   bool               `json:"designer,omitempty"` // its takeaway offers to design a quorum
+	QuorumPlan string             `json:"quorumPlan,omitempty"` // in which its takeaway tries a student's quorum.scheme, given as %s
 	Parts      []part             `json:"parts,omitempty"`
 	Steps      []step             `json:"steps"`
 	Runs       []demo.Run         `json:"runs"`
@@ -96,9 +96,6 @@ func runCourse() (course []*stop, err error) {
 	}
 	return course, nil
 }
-
-// quorumPlan is the plan in which a student's quorum.scheme is tried.
-const quorumPlan = "tornpage plan 1\nscenario quorum/register clients=2 think=10ms\nconfig quorum.scheme=%s\nseed 1\n"
 
 // describeQuorums returns what each choice of a write and a read quorum among six copies survives, by its quorum.scheme.
 func describeQuorums() map[string][]scenario.Fact {

@@ -28,7 +28,6 @@ type pageData struct {
 	Incidents  []incident                 `json:"incidents,omitempty"`  // the playground only
 	Course     []*stop                    `json:"course,omitempty"`     // the playground only
 	Quorums    map[string][]scenario.Fact `json:"quorums,omitempty"`    // the playground only
-	QuorumPlan string                     `json:"quorumPlan,omitempty"` // the playground only
 	Worker     string                     `json:"worker,omitempty"`     // the playground's worker script
 	Tradeoff   *tradeoff.Page             `json:"tradeoff,omitempty"`   // the playground only
 }

@@ -3,6 +3,7 @@ package playground
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -24,12 +25,13 @@ func TestQuorumSearchAgreesWithTheOverlap(t *testing.T) {
 		}
 		require.Equal(t, "every read meets every write", facts[0].Name)
 
-		response := simulate.Run(simulate.Request{Input: fmt.Appendf(nil, quorumPlan, scheme), Hunt: true})
+		response := simulate.Run(simulate.Request{Input: fmt.Appendf(nil, readCourse(t)[3].QuorumPlan, scheme), Hunt: true})
 		if facts[0].Value == "yes" {
 			assert.Contains(t, response.Error, "no commit was lost in 15 runs", scheme)
 		} else if assert.Empty(t, response.Error, scheme) {
 			assert.Equal(t, "durable", response.Recording.Verdicts[0].Check, scheme)
 			assert.Contains(t, response.Recording.Plan, "quorum.scheme="+scheme)
+			assert.Less(t, response.Recording.End, 2*time.Second, "%s: a crash loop would take long in a browser", scheme)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package recording
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"tornpage/experiments/harness/narrative"
@@ -84,7 +83,7 @@ func (r *Recording) lastReaction(from, to time.Duration) (text string) {
 
 		at := during[len(during)-1].At
 		sentence := fmt.Sprintf("At %s, %s %s.", format.Duration(at), id.node, meaning.Source)
-		if at > latest || at == latest && strings.Compare(sentence, text) > 0 { // the order of a map must not decide
+		if at > latest || at == latest && sentence > text { // the order of a map must not decide
 			latest, text = at, sentence
 		}
 	}

@@ -134,11 +134,15 @@ func (t *walTracker) Synced(f sim.FileID, upTo uint64) {
 	writes := t.unsynced[f]
 	for ; len(writes) > 0 && writes[0].event <= upTo; writes = writes[1:] {
 		// A sync says nothing about a write from before a power failure.
-		if !slices.ContainsFunc(t.env.World.Crashes()[writes[0].crashes:], func(c sim.Crash) bool { return c.Machine == f.Machine }) {
+		if !t.hasCrashedSince(f.Machine, writes[0].crashes) {
 			t.findRecords(t.nodeOn(f.Machine), writes[0].data)
 		}
 	}
 	t.unsynced[f] = append([]diskWrite(nil), writes...)
+}
+
+func (t *walTracker) hasCrashedSince(machine string, earlierCrashes int) bool {
+	return slices.ContainsFunc(t.env.World.Crashes()[earlierCrashes:], func(c sim.Crash) bool { return c.Machine == machine })
 }
 
 func (t *walTracker) nodeOn(machine string) *Node {
@@ -147,7 +151,7 @@ func (t *walTracker) nodeOn(machine string) *Node {
 
 func (t *walTracker) findRecords(node *Node, data []byte) {
 	if t.split.node == node {
-		if t.split.node = nil; t.out.Records[t.split.record].crashes == len(t.env.World.Crashes()) {
+		if t.split.node = nil; !t.hasCrashedSince(node.Machine, t.out.Records[t.split.record].crashes) {
 			t.store(node, t.split.record)
 		}
 	}

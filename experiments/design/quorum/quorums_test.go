@@ -27,7 +27,7 @@ func TestFacts(t *testing.T) {
 		}
 		return values
 	}
-	const members, overlap, commits, recovery, repair = 0, 1, 2, 3, 4
+	const members, overlap, commits, recovery, repair = 1, 2, 3, 4, 5
 
 	// Aurora's AZ+1.
 	aurora := []string{"yes", "any 2 nodes; any 1 zone", "any 2 nodes; any 1 zone", "any 3 nodes; any 1 zone and 1 more node"}

@@ -58,7 +58,7 @@ class CourseStage extends Stage {
     if (last) progress[`tornpage.done.${page.course[this.stop - 1].title}`] = "yes";
     const cut = { plan, follow, cut: kind, stop: this.stop, back: index + 1, answers: this.answers };
     showWriteControls(isScene ? kind : "", this.stop, "Cut the power here", isScene && !earlierCut ? cut : null);
-    if (last && this.lesson.designer) Object.assign($("cut-power"), { textContent: "Design a quorum", ariaDisabled: false, onclick: openQuorumDialog });
+    if (last && this.lesson.quorumPlan) Object.assign($("cut-power"), { textContent: "Design a quorum", ariaDisabled: false, onclick: openQuorumDialog });
     if (last) Object.assign($("next-step"), { ariaDisabled: false, textContent: `Next: ${this.onward.ariaLabel ?? this.onward.textContent}` });
     this.draw(false); // the room has changed
   }

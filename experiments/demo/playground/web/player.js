@@ -82,7 +82,7 @@ class Player {
     this.inspector?.load(run);
     this.story.load(run.story ?? []);
     this.events = listEvents(run);
-    $("wal-title").textContent = run.records.length ? "Write-ahead log on each node" : "State";
+    $("wal-title").textContent = run.records.length ? "WAL by node" : "State";
     this.showVerdicts();
     this.layOut();
     this.showPorcupine();

@@ -10,7 +10,7 @@ function openQuorumDialog() {
   $("quorum-hunt").onclick = async () => {
     const hunted = scheme();
     $("quorum-result").textContent = "Searching…";
-    await openPlan(page.quorumPlan.replace("%s", hunted), { request: { hunt: true } });
+    await openPlan(stage.lesson.quorumPlan.replace("%s", hunted), { request: { hunt: true } });
     if (document.body.dataset.mode === "plan") return $("quorum").close();
     if (!$("error").hidden) $("quorum-result").textContent = `With ${hunted}: ${$("error").textContent}.`;
     $("error").hidden = true;

@@ -20,13 +20,14 @@ const huntSeeds = 15
 
 // splitOutages is a search.Strategy whose plans a student can read. Some storage nodes miss commits,
 // and return just when the writer and all other nodes fail. The seed decides how many.
+// They miss only a few, because the others would otherwise apply the lost commits to pages, and then exit on every start.
 type splitOutages struct{ search.Reseeded }
 
 func (s splitOutages) Plan(sc run.Scenario, seed uint64) faults.Plan {
 	steps := []string{"at 200ms for 20ms power-off db-m"}
 	for i, node := range huntedNodes {
 		if i <= int(seed-1)%(len(huntedNodes)-1) {
-			steps = slices.Insert(steps, i, "at 100ms for 100ms power-off "+node+"-m")
+			steps = slices.Insert(steps, i, "at 185ms for 15ms power-off "+node+"-m")
 		} else {
 			steps = append(steps, "at 200ms for 100ms power-off "+node+"-m")
 		}
@@ -43,7 +44,9 @@ func huntLostCommit(sc experiments.Scenario, p faults.Plan) (faults.Plan, error)
 	hunt.Each = func(row *search.Row) error {
 		if row.Verdict.Green() {
 			return nil
-		} else if failing = row; row.Verdict.Check == "durable" {
+		}
+		failing = row
+		if row.Verdict.Check == "durable" {
 			return found
 		}
 		return nil
