@@ -30,6 +30,8 @@ type DiskFaults struct {
 	Slow           uint32 // service times are multiplied by this; 0: healthy
 	// SyncDelay is how long each sync waits before it reaches the device. Other calls go ahead.
 	SyncDelay time.Duration
+	// CallDelay is the same for reads, writes, and calls that create, rename or remove a file.
+	CallDelay time.Duration
 }
 
 var diskDescriptor = &descriptor[Disk]{
@@ -58,6 +60,7 @@ var diskDescriptor = &descriptor[Disk]{
 			{kind: KindStall, key: "stall", flag: &d.Faults.Stall},
 			{kind: KindSlowDisk, key: "slow", factor: &d.Faults.Slow},
 			{kind: KindSlowDisk, key: "sync-delay", dur: &d.Faults.SyncDelay},
+			{kind: KindSlowDisk, key: "call-delay", dur: &d.Faults.CallDelay},
 		}
 	},
 	lasting: true,
@@ -91,6 +94,7 @@ func diskWords(f DiskFaults) (words []string) {
 	add(f.Stall, "stalls")
 	add(f.Slow > 1, fmt.Sprintf("becomes %d times slower", f.Slow))
 	add(f.SyncDelay > 0, fmt.Sprintf("delays each new sync by %v", f.SyncDelay))
+	add(f.CallDelay > 0, fmt.Sprintf("delays each new read, write and change of a name by %v", f.CallDelay))
 	return words
 }
 

@@ -153,10 +153,11 @@ func (h *Health) SetNIC(machine string, slow uint32) {
 // SetDisk implements World.
 func (h *Health) SetDisk(d DiskName, f DiskFaults) {
 	h.suffer(h.under(HostEnd(d.Machine)), "disk "+d.Disk, f != DiskFaults{})
-	if delay := h.syncDelays[d]; f.SyncDelay < delay { // delayed syncs are still waiting
+	longest := max(f.SyncDelay, f.CallDelay)
+	if delay := h.syncDelays[d]; longest < delay { // delayed calls are still waiting
 		h.linger(h.under(HostEnd(d.Machine)), delay)
 	}
-	h.syncDelays[d] = f.SyncDelay
+	h.syncDelays[d] = longest
 	h.World.SetDisk(d, f)
 }
 

@@ -162,6 +162,7 @@ func impairmentOf(a Action) (im Impairment) {
 
 func slowness(f DiskFaults) Impairment {
 	switch {
+	case f.CallDelay > 0: // it adds up over the many calls of one request
 	case f.Slow <= SlowDiskFactor && f.SyncDelay == 0:
 		return SlowDisk
 	case f.Slow <= lateSyncsFactor && f.SyncDelay <= lateSyncsDelay:

@@ -3,6 +3,7 @@ package faults
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/sim"
@@ -31,9 +32,15 @@ func (w OnSim) Names() Names {
 
 // Under gives the processes of a machine or a zone; of a process, itself.
 func (w OnSim) Under(e End) (processes []string) {
+	machines := []string{e.Name}
+	if e.Zone {
+		machines = w.MachinesIn(e.Name)
+	} else if !slices.Contains(w.Machines(), e.Name) { // the common case, which saves a lookup for each process
+		return slices.DeleteFunc(w.Processes(), func(p string) bool { return p != e.Name })
+	}
+
 	for _, p := range w.Processes() {
-		m := w.MachineOf(p)
-		if e.Zone && slices.Contains(w.MachinesIn(e.Name), m) || !e.Zone && (p == e.Name || m == e.Name) {
+		if slices.Contains(machines, w.MachineOf(p)) || !e.Zone && p == e.Name {
 			processes = append(processes, p)
 		}
 	}
@@ -95,7 +102,8 @@ func (w OnSim) disk(n DiskName) *simdisk.Disk {
 
 // SetDisk implements World.
 func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
-	w.NoteFault(fmt.Sprintf("disk %v %+v", n, f))
+	// The note is part of the trace hash, which a field that a plan does not use must not change.
+	w.NoteFault(strings.Replace(fmt.Sprintf("disk %v %+v", n, f), " CallDelay:0s", "", 1))
 	d := w.disk(n)
 	set := func(k simdisk.Fault, r Rate) { d.Set(k, simdisk.Rate{PPM: uint32(r)}) }
 	set(simdisk.LostWrite, f.LostWrite)
@@ -108,6 +116,7 @@ func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
 	d.SetSlow(f.Slow)
 	w.SetStall(n.Machine, n.Disk, f.Stall)
 	w.SetSyncDelay(n.Machine, n.Disk, f.SyncDelay)
+	w.SetCallDelay(n.Machine, n.Disk, f.CallDelay)
 }
 
 // FailSync implements World.

@@ -92,10 +92,20 @@ func (v volume) note(op uint64, name string) {
 	v.w.log.Add(v.w.now, trace.Name, v.who(), op, v.disk.id, draw.Key(0, name))
 }
 
-func (v volume) Open(name string, class host.FileClass, create bool) (host.File, error) {
+// awaitNames parks the running task for as long as a call on the directory takes.
+func (v volume) awaitNames(mayChange bool) {
 	v.group.PayDebt()
+	if mayChange {
+		v.markIO(v.w.io.name)
+		v.delayCall(v.disk.callDelay, host.WaitName)
+	}
+
 	v.ready(v.disk, host.WaitName)
 	v.until(v.disk.d.NameDone(v.w.now), host.WaitName)
+}
+
+func (v volume) Open(name string, class host.FileClass, create bool) (host.File, error) {
+	v.awaitNames(create)
 	if err := host.CheckFileName(name); err != nil {
 		return nil, v.disk.wrap("open", name, err)
 	}
@@ -111,17 +121,13 @@ func (v volume) Open(name string, class host.FileClass, create bool) (host.File,
 }
 
 func (v volume) Remove(name string) error {
-	v.group.PayDebt()
-	v.ready(v.disk, host.WaitName)
-	v.until(v.disk.d.NameDone(v.w.now), host.WaitName)
+	v.awaitNames(true)
 	v.note(2, name)
 	return v.disk.wrap("remove", name, v.disk.d.Remove(name))
 }
 
 func (v volume) Rename(old, name string) error {
-	v.group.PayDebt()
-	v.ready(v.disk, host.WaitName)
-	v.until(v.disk.d.NameDone(v.w.now), host.WaitName)
+	v.awaitNames(true)
 	if err := host.CheckFileName(name); err != nil {
 		return v.disk.wrap("rename", old, err)
 	}
@@ -133,9 +139,7 @@ func (v volume) Rename(old, name string) error {
 }
 
 func (v volume) List() ([]string, error) {
-	v.group.PayDebt()
-	v.ready(v.disk, host.WaitName)
-	v.until(v.disk.d.NameDone(v.w.now), host.WaitName)
+	v.awaitNames(false)
 	return v.disk.d.List(), nil
 }
 
@@ -143,7 +147,7 @@ func (v volume) SyncDir() error {
 	v.group.PayDebt()
 	v.markSync(v.disk, "")
 	cut := v.disk.d.DirPoint()
-	v.delaySync(v.disk, host.WaitDirSync)
+	v.delayCall(v.disk.syncDelay, host.WaitDirSync)
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
 	done := v.disk.d.SyncDirDone(v.w.now)
@@ -173,6 +177,7 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 		f.group.Charge(f.disk.d.Copying(len(b)))
 	}
 	f.markRead()
+	f.delayCall(f.disk.callDelay, f.class.ReadEvent())
 	n, err := f.f.ReadAt(b, off)
 	simdisk.TearRead(b[:n], early)
 	f.noteAccess(off, n, nil)
@@ -212,6 +217,7 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 		f.beginWrite(off, len(b))
 	}
 	f.markWrite(b)
+	f.delayCall(f.disk.callDelay, f.class.WriteEvent())
 	asked := f.disk.d.Asked()
 	done := f.f.WriteDone(f.w.now, len(b))
 	if done >= simdisk.Forever { // the write needs the device, and a stall began at the mark above
@@ -234,7 +240,7 @@ func (f *file) Sync() error {
 	}
 	f.markSync(f.disk, f.f.Name())
 	cut, began := f.f.SyncPoint(), f.w.Event()
-	f.delaySync(f.disk, f.class.SyncEvent())
+	f.delayCall(f.disk.syncDelay, f.class.SyncEvent())
 	f.ready(f.disk, f.class.SyncEvent())
 	asked := f.disk.d.Asked()
 	f.syncWrites()

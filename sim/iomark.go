@@ -11,6 +11,8 @@ const (
 	MarkIOAwaited = "io.awaited"       // the same, while another task of the process waits for a read that it did not issue
 	MarkIOSync    = "io.sync"          // a file or directory is about to be synced
 	MarkIORename  = "io.rename"        // a rename has taken effect and is not synced
+	MarkIOName    = "io.name"          // a file is about to be removed, renamed, or opened with leave to create it
+	MarkCommit    = "db.commit"        // a writer has made a commit visible; see CountCommit
 	MarkOperation = "client.operation" // a client has ended an operation; see CountOperation
 
 	// MarkIOUnprotected is MarkIOWrite for the writes that hold a page which redo could not repair if it tore; see SelectWrites.
@@ -19,7 +21,7 @@ const (
 
 // ioMarks counts disk operations. A field is nil until OnMark asks for it.
 type ioMarks struct {
-	read, awaited, write, sync, rename, operation, unprotected *marks
+	read, awaited, write, sync, rename, name, operation, commit, unprotected *marks
 
 	isUnprotected func(process string, b []byte) bool
 }
@@ -62,6 +64,10 @@ func (w *World) counterOf(name string) *marks {
 		k = &w.io.sync
 	case MarkIORename:
 		k = &w.io.rename
+	case MarkIOName:
+		k = &w.io.name
+	case MarkCommit:
+		k = &w.io.commit
 	case MarkIOUnprotected:
 		k = &w.io.unprotected
 	case MarkOperation:
@@ -83,6 +89,13 @@ func (w *World) counterOf(name string) *marks {
 func CountOperation(m host.Machine) {
 	if p, ok := m.(proc); ok {
 		p.markIO(p.w.io.operation)
+	}
+}
+
+// CountCommit reaches MarkCommit on the process that is running. It does not return if a fault crashes it there.
+func (w *World) CountCommit(process string) {
+	if w.io.commit != nil {
+		w.procs[w.byName[process]].inc.markIO(w.io.commit)
 	}
 }
 

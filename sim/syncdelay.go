@@ -16,13 +16,23 @@ func (w *World) SetSyncDelay(machine, name string, delay time.Duration) {
 	}
 }
 
-// SyncsDelayedUntil returns when the last delayed sync so far reaches its device.
+// SetCallDelay is SetSyncDelay for reads, writes, and the calls that reach MarkIOName.
+func (w *World) SetCallDelay(machine, name string, delay time.Duration) {
+	for _, d := range w.machine(machine).disks {
+		if d.name == name {
+			d.callDelay = int64(delay)
+		}
+	}
+}
+
+// SyncsDelayedUntil returns when the last delayed sync or call so far goes on.
 func (w *World) SyncsDelayedUntil() time.Duration { return time.Duration(w.syncsDelayedUntil) }
 
-func (m *incarnation) delaySync(d *disk, ev host.WaitEvent) {
-	if d.syncDelay > 0 {
+// delayCall holds the running task back for one of a disk's delays.
+func (m *incarnation) delayCall(delay int64, ev host.WaitEvent) {
+	if delay > 0 {
 		m.w.struck("disk.slow")
-		until := m.w.now + d.syncDelay
+		until := m.w.now + delay
 		m.w.syncsDelayedUntil = max(m.w.syncsDelayedUntil, until)
 		m.until(until, ev)
 	}

@@ -14,7 +14,7 @@ func (v volume) SyncNames(match func(name string) bool) error {
 	v.group.PayDebt()
 	v.markSync(v.disk, "")
 	cut := v.disk.d.DirPoint()
-	v.delaySync(v.disk, host.WaitDirSync)
+	v.delayCall(v.disk.syncDelay, host.WaitDirSync)
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
 	v.answered(v.disk, asked, v.disk.d.SyncDirDone(v.w.now), host.WaitDirSync, host.WorkWake)

@@ -117,6 +117,7 @@ type disk struct {
 	stalled fifo[parked]
 
 	syncDelay   int64 // ns
+	callDelay   int64 // ns
 	writebackAt int64 // when the flusher is scheduled to run
 
 	snapshot *simdisk.Image // the latest; nil before the first

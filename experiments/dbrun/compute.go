@@ -34,7 +34,7 @@ func (x *Run) Writer(m host.Machine, recoveredMark string, newStorage func(host.
 	delete(x.Replicas, m.Name())
 	cfg := x.Settings.Compute
 	var w oracle.Writer
-	x.hook(&cfg, &w)
+	x.hook(m.Name(), &cfg, &w)
 	eng, err := compute.New(x.heed(m), cfg)
 	if err != nil {
 		x.Env.Server(m).Exit(err)
@@ -75,7 +75,7 @@ func (x *Run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) sc
 	delete(x.Replicas, m.Name())
 	st = x.wrap(m, st)
 	w := x.Mode.Watch(m, st)
-	x.hook(cfg, &w)
+	x.hook(m.Name(), cfg, &w)
 	return scenario.ObservedStorage{
 		Storage:  w,
 		TookOver: func(epoch uint64, end wal.LSN) { x.Observer.TookOver(w, epoch, end) },
@@ -112,9 +112,12 @@ func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine,
 }
 
 // hook makes an engine report to the watcher that w points to when it opens.
-func (x *Run) hook(cfg *compute.Config, w *oracle.Writer) {
+func (x *Run) hook(server string, cfg *compute.Config, w *oracle.Writer) {
 	cfg.Troubled = x.RecordBackgroundError
-	cfg.Published = func(xid uint32, lsn db.Token) { x.Observer.Published(*w, xid, lsn) }
+	cfg.Published = func(xid uint32, lsn db.Token) {
+		x.Observer.Published(*w, xid, lsn)
+		x.countCommit(server)
+	}
 	cfg.PublishedEarly = func(xid uint32, lsn db.Token) {
 		if !x.Settings.AsyncCommit && !x.Env.SetsAsyncCommit { // nobody asked for it, so the rules of synchronous commits apply
 			cfg.Published(xid, lsn)
@@ -124,10 +127,17 @@ func (x *Run) hook(cfg *compute.Config, w *oracle.Writer) {
 			(*w).Published(xid, lsn) // the client's wait ends here
 		}
 		x.Observer.PublishedEarly(*w, xid, lsn)
+		x.countCommit(server)
 	}
 	cfg.Warm = func(pool *buffer.Pool) {
 		x.Observer.Opened(*w)
 		x.Observer.CheckPool(*w, pool)
+	}
+}
+
+func (x *Run) countCommit(server string) {
+	if x.World != nil {
+		x.World.CountCommit(server)
 	}
 }
 
