@@ -2,6 +2,7 @@ package dbrun
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 
 	"tornpage/checkers"
@@ -42,6 +43,7 @@ type replayChecker struct {
 	replica *replica.Replica
 	pending []wal.Record // of the current batch, and not yet seen applied
 	refs    []wal.PageRef
+	batches uint // that the replica has applied
 }
 
 // inspectedMachine calls a function before each point at which a task gives way to others.
@@ -76,9 +78,33 @@ func (c *replayChecker) Next() (engine.Batch, error) {
 	c.inspect()
 	c.pending = nil // the follower reuses their memory
 
+	// A replica that has just started fills its cache while it catches up. Readers would meet few of those pages.
+	if c.batches++; bits.OnesCount(c.batches) == 1 && c.replica.Serving() {
+		c.checkCache()
+	}
+
 	batch, err := c.Follower.Next()
 	c.pending = batch.Records
 	return batch, err
+}
+
+// checkCache compares all cached pages with the page oracle, as of the WAL that the replica has applied.
+func (c *replayChecker) checkCache() {
+	applied := c.replica.WAL().Inserted
+	c.replica.Pages(func(id page.ID, p *page.Page) {
+		if page.LSNOf(id, p) != 0 { // otherwise no record has changed it yet
+			c.x.CheckPage(id, applied, p)
+		}
+	})
+}
+
+// Size implements engine.Follower. It verifies that the WAL has no page just beyond the size.
+func (c *replayChecker) Size(rel page.Rel, at wal.LSN) (uint32, error) {
+	blocks, err := c.Follower.Size(rel, at)
+	if err == nil {
+		c.x.CheckPage(page.ID{Rel: rel, Block: blocks}, at, nil)
+	}
+	return blocks, err
 }
 
 func (c *replayChecker) inspect() {
