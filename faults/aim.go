@@ -15,8 +15,7 @@ var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup, KindMisdirectRead}
 
 // AddAimedFaults adds brief faults to a plan of Correlated, each at a moment at which it is sure to take
 // effect. It also ends the faults once the clients are done, because an idle cluster costs much and shows little.
-// focus lists marks that the plan's settings make likely, and that get crashes and lagging followers.
-func AddAimedFaults(p Plan, s Space, focus ...string) Plan {
+func AddAimedFaults(p Plan, s Space) Plan {
 	g, quiets, ok := reopen(p, s, "faults.aimed")
 	if !ok {
 		return p
@@ -34,16 +33,19 @@ func AddAimedFaults(p Plan, s Space, focus ...string) Plan {
 		if g.Chance(1, 2) {
 			g.crashOften()
 		}
-		for _, mark := range focus {
-			g.lagAndCrashAt(mark)
-		}
 	}
 
 	// A quarter of the plans still let their last episodes run out.
 	if g.Chance(3, 4) {
 		done := Step{Trigger: OnMark(g.ops, sim.MarkOperation, "").After(reconnectTime), Action: Quiet{}}
 		quiets = []Step{done, quiets[len(quiets)-1]}
+
+		// Operations after the faults test little, so the time limit should seldom come first.
+		if _, restarts := Lookup(g.plan.Config, "restart.delay"); restarts {
+			quiets[1].Trigger.Time = max(quiets[1].Trigger.Time, 2*maxFaultTime)
+		}
 	}
+	g.plan.Params = WithValues(g.plan.Params, KV{"after", "2"}) // the first of the two may have begun under the faults
 	g.plan.Steps = append(g.plan.Steps, quiets...)
 	return g.plan
 }
@@ -118,7 +120,7 @@ func (g *generator) aim(k Kind) {
 	}
 }
 
-// aimAtDisks begins a disk fault within a call, and again at a step of a recovery, a copy or a repair.
+// aimAtDisks begins a disk fault within a call.
 func (g *generator) aimAtDisks(call string, f DiskFaults) {
 	if len(g.storage) == len(g.spares) {
 		return
@@ -133,12 +135,6 @@ func (g *generator) aimAtDisks(call string, f DiskFaults) {
 	} else {
 		g.anchor = OnMark(g.count(oneOf(g, 4, g.ops/4)), call, g.subject)
 		g.failDisks(g.window(), fault)
-	}
-
-	if marks := g.space.Profile.Transitions; len(marks) > 0 {
-		g.anchorAt(oneOf(g, marks...))
-		g.anchor.Count = g.count(8)
-		g.failDisks(g.brief(), fault)
 	}
 }
 
@@ -205,19 +201,5 @@ func (g *generator) crashOften() {
 			g.anchorAt(g.drawMark())
 		}
 		g.restart(0, g.brief(), g.subject)
-	}
-}
-
-// lagAndCrashAt makes followers lag, and crashes servers, shortly after a few occurrences of a mark.
-func (g *generator) lagAndCrashAt(mark string) {
-	for count := range 1 + g.N(4) {
-		g.anchor = OnMark(1+count, mark, "")
-		if followers := g.dispensable(); len(followers) > 0 && g.Chance(2, 3) {
-			lagging := g.alike(oneOf(g, followers...))
-			g.separate(g.window(), except(g.peers(lagging[0]), lagging...), lagging) // they may still answer their readers
-		}
-		if g.Chance(1, 2) {
-			g.restart(oneOf(g, 0, g.brief(), g.window()), g.brief(), g.server())
-		}
 	}
 }

@@ -108,7 +108,7 @@ func oneOf[T any](g *generator, values ...T) T { return pick(&g.drawer, values) 
 // Most plans count in client operations rather than time, because nobody can
 // tell beforehand for how long a fault will stall the clients.
 func (g *generator) drawEpisodes() time.Duration {
-	all := g.weightedEpisodes()
+	all := g.weighted(episodes)
 	var kinds []func()
 	for range 1 + g.N(3) {
 		kinds = append(kinds, oneOf(g, all...))
@@ -139,7 +139,6 @@ func (g *generator) drawEpisodes() time.Duration {
 		now += g.length + reconnectTime
 		g.longest = max(g.longest, g.length)
 	}
-	now += g.drawRebuild()
 	if marks := g.space.Profile.Transitions; len(marks) > 0 && g.Chance(1, 3) {
 		for range 1 + g.N(4) {
 			g.anchorAt(oneOf(g, marks...))
@@ -170,7 +169,7 @@ func (g *generator) drawEnd(estimate time.Duration) time.Duration {
 
 // BuiltinMarks returns the marks that every scenario has: those of disk calls, and those of the clients.
 func BuiltinMarks() []string {
-	return append(ioMarks(), sim.MarkOperation, sim.MarkIOUnprotected, sim.MarkIORead, sim.MarkIOAwaited, MarkResumed)
+	return append(ioMarks(), sim.MarkOperation, sim.MarkIOUnprotected, sim.MarkIORead, sim.MarkIOAwaited, sim.MarkIOName, sim.MarkCommit, MarkResumed)
 }
 
 func ioMarks() []string { return []string{sim.MarkIOWrite, sim.MarkIOSync, sim.MarkIORename} }

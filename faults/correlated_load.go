@@ -135,7 +135,7 @@ func (g *generator) estimateTimes() {
 	g.busy = min(max(ops*(meanPause+g.latency)/clients, ops*g.latency/parallelism), maxFaultTime).Truncate(time.Microsecond)
 	g.timeouts = []time.Duration{defaultTimeout, 10 * g.latency}
 	for _, t := range g.space.Profile.Timeouts {
-		if d := v.Duration(t.Setting, t.Default, 0, maxSpan); d > 0 {
+		if d := t.in(g.plan); d > 0 {
 			g.timeouts = append(g.timeouts, d)
 		}
 	}

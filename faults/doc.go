@@ -17,7 +17,7 @@
 // plan.go has the types, and descriptor.go what each action declares about itself, as
 // those of action_disk.go do. parse.go and print.go have the text;
 // budget.go and claims.go say what a storage claims to tolerate; swarm.go and
-// correlated.go make a plan from a seed, and aim.go, lasting.go and window.go add to it;
+// correlated.go make a plan from a seed, drill.go repeats a transition in it, and aim.go, lasting.go and window.go add to it;
 // inject.go carries a plan out on a World (world.go). The
 // rapid generators are in plangen.
 //
@@ -51,7 +51,7 @@
 //	         | "reorder" [ "=" RATE ] | "corrupt" [ "=" RATE ]
 //	disk     = ( "lost-write" | "lost-sync" | "eio-read" | "eio-write"
 //	         | "misdirect-read" | "misdirect-write" ) [ "=" RATE ]
-//	         | "full" | "stall" | "slow=" FACTOR | "sync-delay=" TIME
+//	         | "full" | "stall" | "slow=" FACTOR | "sync-delay=" TIME | "call-delay=" TIME
 //	once     = ( "fail-sync" | "rot" ) [ "=" UINT32 ] | "lose"
 //	clock    = "skew=" [ "-" ] TIME | "drift=" [ "-" ] UINT "ppm"
 //	call     = "eio-read" | "eio-write" | "no-descriptor" | "accept-error" | "stall" | "cut" | "delay" | "pause"
@@ -98,6 +98,7 @@
 //	lose             -           everything is gone, an empty disk is there  device   never            Q1, K1
 //	slow-disk        FACTOR      "slow=": service times are multiplied       device   for              A
 //	                 TIME        "sync-delay=": syncs start so much later
+//	                 TIME        "call-delay=": so much longer for other calls
 //	slow-nic         FACTOR      bandwidth divided, message cost multiplied  network  for              A
 //	skew             TIME        the wall clock is off; monotonic is right   clock    for              A
 //	drift            PPM         the wall clock runs fast or slow            clock    for              A
@@ -108,9 +109,11 @@
 // marks, every engine has these:
 //
 //   - io.write and io.rename, just after such a call, and io.sync, just before one.
+//   - io.name, just before a file is removed, renamed, or opened by a call that may create it.
 //   - io.read, just before a read returns, and io.awaited, if another task of the process waits for a read then.
 //   - io.unprotected, just after any disk write that holds a page which has no image in the WAL, and can tear.
 //   - client.operation, when a client has ended an operation, and service.resumed (MarkResumed).
+//   - db.commit, when tornpage's own writer has made a commit visible.
 //   - send.PORT.TYPE and reply.PORT.TYPE, just before a message with that port and type byte.
 //   - sync.DISK/FILE, just before a sync of that file.
 //
@@ -170,8 +173,8 @@
 // different statements in each seed (mixed.bias).
 //
 // Plans for the database then get more (aim.go). Each tolerated kind of fault that the episodes seldom
-// have is added to a quarter of them or more. Errors of disks begin within a call, at a read for which another task
-// waits, or at a step of a recovery, a copy or a repair. Half of the plans get a further crash for every 16
+// have is added to a quarter of them or more. Errors of disks begin within a call, or at a read for which another task
+// waits. Half of the plans get a further crash for every 16
 // operations. Some leave faults in place that the design declares it serves through (lasting.go).
 //
 // # Promises

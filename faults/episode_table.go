@@ -39,7 +39,6 @@ var episodes = slices.Concat([]episode{
 	{"diverge", 1, hasGroups, (*generator).diverge},
 	{"damaged-voter", 3, func(g *generator) bool { return hasGroups(g) && hasDamageableDisk(g) }, (*generator).damagedVoter},
 	{"isolate-leader", 3, func(g *generator) bool { return len(g.leaders) > 1 }, (*generator).isolateLeader},
-	{"switchover", 4, func(g *generator) bool { return g.space.Profile.Switchovers }, (*generator).switchover},
 	{"cancel-waits", 4, func(g *generator) bool { return g.space.Profile.Cancels }, (*generator).cancelWaits},
 
 	// These start exactly at the anchor, which may be a point within a call.
@@ -86,9 +85,9 @@ func allowing(kinds ...Kind) func(*generator) bool {
 	}
 }
 
-// weightedEpisodes lists the episodes that the topology allows, each as often as its weight.
-func (g *generator) weightedEpisodes() (all []func()) {
-	for _, e := range episodes {
+// weighted lists those episodes of a table that the topology allows, each as often as its weight.
+func (g *generator) weighted(table []episode) (all []func()) {
+	for _, e := range table {
 		if e.weight > 0 && e.applies(g) {
 			all = append(all, slices.Repeat([]func(){func() { e.add(g) }}, e.weight)...)
 		}

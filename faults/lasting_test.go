@@ -44,7 +44,7 @@ func TestAddedFaultsStayWithinTheDeclaration(t *testing.T) {
 	declared := Availability{{Servers: space.Profile.Roles[0].Hosts, Of: AnyImpairment, AtOnce: 2}}
 
 	rapid.Check(t, func(t *rapid.T) {
-		p := AddAimedFaults(Correlated(rapid.Uint64().Draw(t, "seed"), space), space, "flushed")
+		p := AddAimedFaults(Correlated(rapid.Uint64().Draw(t, "seed"), space), space)
 		p, _ = AddLastingFaults(p, space, declared, underHost, time.Second)
 		require.NoError(t, p.Check())
 		within, why := Within(p, *space.Budget)

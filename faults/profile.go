@@ -27,6 +27,8 @@ type Profile struct {
 	// Transitions are the marks of recovery, failover and membership changes.
 	// They trigger faults more often than other marks.
 	Transitions []string
+	// Drills are the transitions that hunts repeat.
+	Drills []Drill
 
 	// Params and Config are further values for settings, and further settings. A
 	// plan takes a random subset of them, so all combinations must be safe.
@@ -58,8 +60,6 @@ type Role struct {
 	Proxy bool
 	// Spares are hosts that can replace members while the run goes on.
 	Spares []string
-	// RebuildsAfter says that these hosts replace the members of a quorum that has been lost for so long.
-	RebuildsAfter time.Duration
 	// Marks are prefixes of the marks that these hosts reach. The longest prefix
 	// decides, and a mark that no role claims is the leader's.
 	Marks []string
@@ -70,6 +70,11 @@ type Role struct {
 type Timeout struct {
 	Setting string        // the plan's setting that holds it, if any
 	Default time.Duration // if the plan has no such setting
+}
+
+// in returns the timeout under a plan's settings.
+func (t Timeout) in(p Plan) time.Duration {
+	return NewValues("", slices.Concat(p.Params, p.Config)).Duration(t.Setting, t.Default, 0, maxSpan)
 }
 
 // Variant is a group of settings that only make sense together, such as
@@ -89,8 +94,8 @@ func (p Profile) With(o Profile) Profile {
 		Roles: slices.Concat(p.Roles, o.Roles), Timeouts: slices.Concat(p.Timeouts, o.Timeouts),
 		Marks: slices.Concat(p.Marks, o.Marks), RareMarks: slices.Concat(p.RareMarks, o.RareMarks),
 		Transitions: slices.Concat(p.Transitions, o.Transitions), Switchovers: p.Switchovers || o.Switchovers, StaleViews: p.StaleViews || o.StaleViews,
-		Cancels: p.Cancels || o.Cancels,
-		Params:  slices.Concat(p.Params, o.Params), Config: slices.Concat(p.Config, o.Config),
+		Cancels: p.Cancels || o.Cancels, Drills: slices.Concat(p.Drills, o.Drills),
+		Params: slices.Concat(p.Params, o.Params), Config: slices.Concat(p.Config, o.Config),
 		Variants: slices.Concat(p.Variants, o.Variants), LargeSizes: slices.Concat(p.LargeSizes, o.LargeSizes), Latency: p.Latency + o.Latency,
 	}
 }

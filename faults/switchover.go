@@ -39,12 +39,3 @@ func (p Plan) CheckSwitchovers(instances []string) error {
 		return known("database instance", a.Host, instances)
 	})
 }
-
-// switchover moves the leader's role, usually while something fails.
-func (g *generator) switchover() {
-	target := oneOf(g, g.leaders...)
-	g.add(0, 0, Switchover{target})
-	g.subject = oneOf(g, target, g.leader(), g.server())
-	g.anchor = g.anchor.After(g.upTo(4 * g.latency))
-	oneOf(g, func() {}, g.isolate, g.isolateLeader, g.crashInRecovery, g.partition)()
-}

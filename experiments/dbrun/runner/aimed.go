@@ -107,7 +107,7 @@ func (s Scenario) drawRaces(p faults.Plan, x *dbrun.Run) faults.Plan {
 	if x.Settings.Schedule.Stall >= time.Millisecond && r.Chance(1, 2) {
 		set("sched.long-stall", "30ms", "100ms")
 	}
-	if !s.relational {
+	if !s.relational || isDraining(p) {
 		return p
 	}
 	if r.Chance(2, 3) {
@@ -136,11 +136,18 @@ func (s Scenario) drawRaces(p faults.Plan, x *dbrun.Run) faults.Plan {
 	return p
 }
 
-// drawPhases lets the table empty again and again in a share of the plans. It returns the marks that this makes likely.
-func (s Scenario) drawPhases(p faults.Plan) (_ faults.Plan, marks []string) {
+// isDraining reports whether a plan already empties its table, as the drill of truncations does.
+// Old snapshots and rare vacuums would keep it from completing any.
+func isDraining(p faults.Plan) bool {
+	_, isSet := faults.Lookup(p.Params, setting.DrainKey)
+	return isSet
+}
+
+// drawPhases lets the table empty again and again in a share of the plans.
+func (s Scenario) drawPhases(p faults.Plan) faults.Plan {
 	r := draw.New(p.Seed, "phases")
-	if setting.Index(s.workload.Settings, setting.DrainKey) < 0 || !s.relational && r.Chance(3, 4) || r.Chance(1, 2) {
-		return p, nil
+	if setting.Index(s.workload.Settings, setting.DrainKey) < 0 || isDraining(p) || !s.relational && r.Chance(3, 4) || r.Chance(1, 2) {
+		return p
 	}
 
 	load := setting.ReadClients(scenario.NewValues(p, nil))
@@ -148,7 +155,7 @@ func (s Scenario) drawPhases(p faults.Plan) (_ faults.Plan, marks []string) {
 	every := max(2*load.Clients, load.Ops/(4+int(r.N(8))))
 	p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.DrainKey, Value: strconv.Itoa(every)})
 	if !s.relational {
-		return p, nil
+		return p
 	}
 
 	// A small table fills and empties quickly, but its rows must span several pages. Old
@@ -161,7 +168,7 @@ func (s Scenario) drawPhases(p faults.Plan) (_ faults.Plan, marks []string) {
 	if r.Chance(1, 2) {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "vacuum.delay", Value: "5ms"}, faults.KV{Key: "vacuum.limit", Value: "5"})
 	}
-	return p, []string{"vacuum.cut-logged"}
+	return p
 }
 
 // drawLastingFaults leaves faults that the design serves through in place, in a share of the plans.
@@ -197,11 +204,15 @@ func (s Scenario) drawLastingFaults(p faults.Plan, space faults.Space, x *dbrun.
 func (s Scenario) drawAsyncCommits(p faults.Plan) faults.Plan {
 	async := []faults.KV{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}
 	isVariant := slices.ContainsFunc(s.design.Variants, func(variant []faults.KV) bool { return slices.Equal(variant, async) })
-	checksLosses := s.relational && s.workload.ChecksAsyncCommits && setting.Index(s.workload.Settings, "group") >= 0
-	if r := draw.New(p.Seed, "async commits"); isVariant && checksLosses && r.Chance(1, 4) {
+	if r := draw.New(p.Seed, "async commits"); isVariant && s.relational && s.checksLostCommits() && r.Chance(1, 4) {
 		p.Config = faults.WithValues(p.Config, async...)
 	}
 	return p
+}
+
+// checksLostCommits reports whether the workload can tell the commits that synchronous-commit=off may lose.
+func (s Scenario) checksLostCommits() bool {
+	return s.workload.ChecksAsyncCommits && setting.Index(s.workload.Settings, "group") >= 0
 }
 
 // hotKeys has many clients change few rows, in a pool that holds them all, so that pages fill, split and empty often.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
@@ -25,7 +26,7 @@ func profileOf(s Scenario) faults.Profile {
 	}
 	p = p.With(s.Space.Profile)
 	own := s.Settings()
-	unused := func(d faults.Dim) bool { return setting.Index(own, d.Key) < 0 }
+	unused := func(d faults.Dim) bool { return setting.Index(own, d.Key) < 0 || fixedSize && d.Key == "keys" }
 	p.Params, p.Config = slices.DeleteFunc(p.Params, unused), slices.DeleteFunc(p.Config, unused)
 	p.Variants = slices.DeleteFunc(p.Variants, func(v faults.Variant) bool {
 		return slices.ContainsFunc(slices.Concat(v.Params, v.Config), func(kv faults.KV) bool {
@@ -34,6 +35,19 @@ func profileOf(s Scenario) faults.Profile {
 	})
 	p.LargeSizes = slices.DeleteFunc(p.LargeSizes, func(kv faults.KV) bool { return !s.relational || setting.Index(own, kv.Key) < 0 })
 	p.RareMarks = append(p.RareMarks, s.otherMarks()...)
+
+	if s.relational && !s.ownEngine() && setting.Index(own, setting.DrainKey) >= 0 {
+		p.Drills = append(p.Drills, truncationDrill())
+	}
+	for i, d := range p.Drills {
+		p.Drills[i].Settings = slices.DeleteFunc(slices.Clone(d.Settings), func(dim faults.Dim) bool {
+			losesCommits := dim.Key == "synchronous-commit" && slices.Contains(dim.Values, string(scenario.CommitAsync))
+			return unused(dim) || losesCommits && !s.checksLostCommits()
+		})
+		if s.workload.NoRequiredMarks || slices.Contains(s.workload.UnreachedMarks, d.End) {
+			p.Drills[i].End = ""
+		}
+	}
 	return p
 }
 
@@ -103,6 +117,17 @@ func tablesProfile() faults.Profile {
 				Params: []faults.KV{{Key: "timeout", Value: "1500ms"}},
 				Config: []faults.KV{{Key: "vacuum.nap", Value: "1s"}, {Key: "vacuum.numbers", Value: "postgres"}},
 			},
+		},
+	}
+}
+
+// truncationDrill has the clients empty a small table again and again, so that vacuum truncates it.
+func truncationDrill() faults.Drill {
+	return faults.Drill{
+		Name: "truncation", Marks: []string{"vacuum.index-done", "vacuum.cut-logged", "vacuum.cut"}, End: "vacuum.cut",
+		Settings: []faults.Dim{
+			faults.Vary(setting.DrainKey, "24", "48"), faults.Vary("keys", "8", "16"), faults.Vary("heap.lines", "2", "4"),
+			faults.Vary("clients", "2", "4", "8"), faults.Vary("vacuum.delay", "0s", "5ms"), faults.Vary("vacuum.limit", "5"),
 		},
 	}
 }

@@ -46,8 +46,7 @@ func (sc tuner) Vary(p faults.Plan, space faults.Space, c run.Overrides) faults.
 		p = aimAtUnprotectedWrites(sc.drawRaces(p, x), x)
 	}
 
-	p, focus := sc.drawPhases(p)
-	return sc.drawLastingFaults(faults.AddAimedFaults(p, space, focus...), space, x)
+	return sc.drawLastingFaults(faults.AddAimedFaults(sc.drawPhases(p), space), space, x)
 }
 
 // fixLoad makes a drawn plan run a fixed number of operations, each of which waits for its server. The generators

@@ -52,6 +52,8 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 	if !uses.Has(scenario.Tables) {
 		f.RequiredMarks = append(f.RequiredMarks, "safekeeper.truncated")
 	}
+
+	offline, soon := faults.Timeout{Setting: "lake.offline"}, faults.Vary("lake.offline", "50ms")
 	f.Profile = faults.Profile{
 		Latency: 2 * time.Millisecond, Transitions: transitions, RareMarks: []string{"safekeeper.truncated", "proposer.reelected", "safekeeper.journal-damaged"},
 		Roles: []faults.Role{
@@ -65,6 +67,20 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 		},
 		Timeouts: []faults.Timeout{{Setting: "lake.timeout", Default: 100 * time.Millisecond}, {Setting: "lake.offline"}, {Setting: "lake.lease"}, {Setting: "lake.gc-interval"}},
 		Config:   []faults.Dim{faults.Vary("pool.lasting", "on"), faults.Vary("lake.timeout", "40ms"), faults.Vary("lake.image-threshold", "1", "256")},
+		Drills: []faults.Drill{{
+			Name: "election", Trigger: faults.ByRestart, End: recoveredMark,
+			Marks: []string{"safekeeper.voted", "proposer.elected", "safekeeper.recovered", recoveredMark},
+		}, {
+			Name: "shard move", Trigger: faults.ByOutage, Hosts: pageservers, Begins: offline, End: "controller.shard-moved",
+			Marks:    []string{"controller.shard-moved", "controller.map-stored", "pageserver.attached", "pageserver.index-uploaded"},
+			Settings: []faults.Dim{soon},
+		}, {
+			Name: "safekeeper replacement", Trigger: faults.ByOutage, Hosts: safekeepers, Begins: offline,
+			Marks: []string{"controller.joint-membership", "proposer.membership-changed",
+				"safekeeper.recovered", "controller.membership-changed"},
+			End:      "controller.membership-changed",
+			Settings: []faults.Dim{soon, faults.Vary("lake.safekeepers", "4", "6"), faults.Vary("lake.quorum", "2/3")},
+		}},
 		// With a small cache, every page read would download several layers from S3 and outlast the clients' timeout.
 		Variants: []faults.Variant{{Config: []faults.KV{{Key: "lake.store", Value: "s3"}, {Key: "lake.cache", Value: "64MiB"}}}},
 	}

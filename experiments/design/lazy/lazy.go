@@ -175,6 +175,10 @@ func targets(uses scenario.Features) scenario.Faults {
 		Roles:       []faults.Role{{Hosts: []string{scenario.WriterName}, Leader: true}, {Hosts: []string{storeName}, Marks: []string{"objects."}}},
 		Timeouts:    []faults.Timeout{{Default: 200 * time.Millisecond}}, // of an object request
 		Transitions: steps,
+		Drills: []faults.Drill{{
+			Name: "restore", Trigger: faults.ByRestart, Marks: steps, End: "lazy.restored",
+			Settings: []faults.Dim{faults.Vary("lazy.restores", "50", "100")},
+		}},
 	})
 	f.AlwaysAimed = true // without a restart there is no restore
 	f.Aimed = func(seed uint64) []faults.Step { return append(restarts(seed), storeFault(seed)) }

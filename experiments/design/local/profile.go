@@ -12,11 +12,19 @@ func storageProfile() faults.Profile {
 	atomicPages := []faults.KV{{Key: "disk.sector", Value: "8192"}, {Key: setting.TornWritesKey, Value: "off"}}
 	return faults.Profile{
 		Transitions: []string{"recovery.begun", "recovery.redone", "recovery.done", "control.written"},
+		Drills: []faults.Drill{
+			{Name: "crash recovery", Trigger: faults.ByRestart, End: "recovery.done"},
+			{
+				Name: "checkpoint", End: "checkpoint.done",
+				Marks:    []string{"checkpoint.begun", "checkpoint.pages-written", "checkpoint.logged", "control.written", "checkpoint.done"},
+				Settings: []faults.Dim{faults.Vary("checkpoint.records", "10", "20", "40"), faults.Vary("wal.segment", "16KiB", "32KiB")},
+			},
+		},
 		Config: []faults.Dim{
 			faults.Vary("checkpoint.records", "10", "20", "2000"),
 			faults.Vary("checkpoint.bytes", "32KiB", "256KiB"),
 			faults.Vary("checkpoint.time", "20ms", "200ms"),
-			faults.Vary("checksums", "off"),
+			faults.Vary("checksums", "off", "off", "on"),
 			faults.Vary("wal.segment", "256KiB"),
 			faults.Vary("wal.writer-delay", "5ms", "200ms"),
 			faults.Vary("redo.pages", "64"),

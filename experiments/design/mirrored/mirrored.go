@@ -227,7 +227,8 @@ func onVolume(m, attached host.Machine) host.Machine {
 func targets(uses scenario.Features) scenario.Faults {
 	f := localdesign.Faults("mirrored", uses)
 	f.Profile = f.Profile.With(searchProfile())
-	f.Layouts, f.Extend = []faults.Dim{faults.Vary("mirrored.failover", "on", "on", "on", "off"), ha.Layout()}, extendFaults
+	f.Layouts = []faults.Dim{faults.Vary("mirrored.failover", "on", "on", "on", "on", "on", "on", "on", "off"), ha.Layout()}
+	f.Extend = extendFaults
 	f.Budget.Claims = append(f.Budget.Claims, faults.Claim{Kinds: []faults.Kind{faults.KindLose}, AtOnce: 1})
 	f.Target(scenario.WriterName)
 	f.Budget.Reliable = append(f.Budget.Reliable, scenario.MachineOf(metadataName)+"/"+metadataDisk)

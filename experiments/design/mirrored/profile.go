@@ -10,6 +10,7 @@ import (
 
 // searchProfile describes the design to the correlated strategy.
 func searchProfile() faults.Profile {
+	soon := faults.Vary(degradeKey, "20ms", "50ms")
 	return faults.Profile{
 		Latency: 2 * time.Millisecond,
 		Roles: []faults.Role{
@@ -19,6 +20,10 @@ func searchProfile() faults.Profile {
 		},
 		Timeouts:    []faults.Timeout{{Setting: degradeKey}, {Default: 50 * time.Millisecond}}, // the latter is the heartbeat
 		Transitions: []string{"volume.attached", "volume.chains-differ", "volume.copied", "volume.recovered", "volume.mirror-replaced", "volume.degraded", "volume.rejoined"},
+		Drills: append(ha.Drills(faults.Vary("mirrored.failover", "on"), soon), faults.Drill{
+			Name: "degrade and rejoin", Trigger: faults.ByOutage, Hosts: zoneB.servers(), Begins: faults.Timeout{Setting: degradeKey},
+			Marks: []string{"volume.degraded", "volume.copied", "volume.rejoined"}, End: "volume.rejoined", Settings: []faults.Dim{soon},
+		}),
 	}
 }
 

@@ -43,6 +43,13 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 	if uses.Has(scenario.Tables) {
 		f.RequiredMarks = append(f.RequiredMarks, "ndb.lock-timeout")
 	}
+
+	survives := []faults.Dim{faults.Vary("ndb.replicas", "2", "2", "3", "4"), faults.Vary("ndb.restart", "10ms")}
+	addsGroup := faults.Vary("ndb.add-group", "100ms")
+	if uses.Has(scenario.Tables) { // the clients must have filled their tables by then
+		addsGroup.Values = []string{"500ms", "1s"}
+	}
+	silence := faults.Timeout{Default: 5 * heartbeat}
 	f.Profile = faults.Profile{
 		Latency: 4 * millisecond, Transitions: transitions, RareMarks: append(rare, "ndb.copy-overtaken"),
 		Roles: []faults.Role{
@@ -50,7 +57,18 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 			{Hosts: sqlTargets, Marks: []string{"db.", "sql."}},
 			{Hosts: managementTargets, Marks: []string{"arbitrator."}},
 		},
-		Timeouts: []faults.Timeout{{Default: 5 * heartbeat}, {Setting: "ndb.gcp"}, {Setting: "ndb.lock-timeout"}},
+		Timeouts: []faults.Timeout{silence, {Setting: "ndb.gcp"}, {Setting: "ndb.lock-timeout"}},
+		Drills: []faults.Drill{
+			{Name: "node restart", Trigger: faults.ByRestart, Hosts: dataTargets,
+				Begins: faults.Timeout{Default: heartbeat}, End: "ndb.copy-done", Settings: survives},
+			{Name: "node failure", Trigger: faults.ByOutage, Hosts: dataTargets,
+				Begins: silence, End: "ndb.copy-done", Settings: survives},
+			{
+				Name: "new node group", Once: true, Hosts: numbered("d", 12), Begins: faults.Timeout{Setting: "ndb.add-group"},
+				Marks: []string{"ndb.view-accepted", "ndb.view-installed", "ndb.copy-done", "ndb.repartitioned"}, End: "ndb.repartitioned",
+				Settings: []faults.Dim{addsGroup, faults.Vary("ndb.groups", "1", "1", "2"), faults.Vary("ndb.restart", "10ms")},
+			},
+		},
 		Config: []faults.Dim{
 			faults.Vary("ndb.heartbeat", "10ms"), faults.Vary("ndb.epoch-timeout", "40ms"), faults.Vary("ndb.redo", "64KiB"),
 			faults.Vary("ndb.max-scans", "2"), faults.Vary("ndb.threads", "4"),

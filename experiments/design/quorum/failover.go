@@ -164,7 +164,7 @@ type observedFollower struct {
 func (f observedFollower) Stop(why error) { f.stop(why) }
 
 func failoverFaults(uses scenario.Features, fixed *quorums) scenario.Faults {
-	f := volumeFaults(uses, fixed, failoverProfile(), instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
+	f := volumeFaults(uses, fixed, failoverProfile(fixed), instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
 	f.Layouts = append(f.Layouts, ha.Layout(),
 		faults.Vary("cluster.instances", "3", "3", "3", "3", "2", "4", "6", "16"), faults.Vary("cluster.order", "ascending", "descending"))
 	f.Extend = func(layout *scenario.Values, f *scenario.Faults) {

@@ -81,6 +81,7 @@ func readInstances(v *scenario.Values) ([]string, error) {
 // targetInstances extends the faults to the instances beyond the first three.
 func targetInstances(layout *scenario.Values, f *scenario.Faults) {
 	writers := &f.Profile.Roles[slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return r.Leader })]
+	writers.Hosts = writers.Hosts[:min(len(writers.Hosts), readInstanceCount(layout))]
 	for i := targetedInstances; i < readInstanceCount(layout); i++ {
 		f.Target(instanceAt(i))
 		f.Markers = append(f.Markers, instanceAt(i))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/engine/quorum/member"
+	"tornpage/experiments/design/internal/ha"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -36,6 +37,26 @@ func volumeProfile(writers ...string) faults.Profile {
 		},
 		LargeSizes: []faults.KV{{Key: "quorum.cache", Value: "1000"}, {Key: "quorum.dirty", Value: "200"}, {Key: "quorum.log-file", Value: "64KiB"}},
 	}
+}
+
+// storageDrills returns the transitions of the storage nodes. The user's own quorums may not survive those that need a rebuild.
+func storageDrills(fixed *quorums) []faults.Drill {
+	members := []string{nodeName(1), nodeName(2), nodeName(3), nodeName(4), nodeName(5), nodeName(6)}
+	spares, standard := faults.Vary("quorum.spares", "3", "6"), faults.Vary(schemeKey, "4/6")
+	drills := []faults.Drill{{
+		Name: "member replacement", Trigger: faults.ByOutage, Hosts: members, Begins: faults.Timeout{Setting: "quorum.suspect"},
+		Marks:    []string{"quorum.member-suspected", "quorum.filling", "quorum.member-filled", "quorum.member-replaced"},
+		End:      "quorum.member-replaced",
+		Settings: []faults.Dim{spares, faults.Vary("quorum.suspect", "20ms"), faults.Vary(schemeKey, "4/6", "4/6", "full+tail")},
+	}, {
+		Name: "rebuild", Trigger: faults.ByQuorumLoss, Hosts: members[:1], Begins: faults.Timeout{Setting: rebuildKey},
+		Marks: rebuildMarks, End: "rebuild.published",
+		Settings: []faults.Dim{spares, standard, faults.Vary(rebuildKey, "40ms"), faults.Vary("cluster.instances", "2", "3")},
+	}}
+	if fixed != nil {
+		drills[0].End, drills[1].End = "", ""
+	}
+	return drills
 }
 
 // targetMembers extends the faults to the nodes that have segments when a volume begins, and aims them at their quorums.
@@ -85,6 +106,11 @@ func extendVolume(layout *scenario.Values, fixed *quorums, f *scenario.Faults) {
 	targetStorageMonitors(s.quorum.Rebuild, f)
 }
 
+var takeoverDrill = faults.Drill{
+	Name: "takeover", Trigger: faults.ByRestart,
+	Marks: []string{"quorum.promised", "quorum.installed", recoveredMark}, End: recoveredMark,
+}
+
 func singleWriterProfile(fixed *quorums) faults.Profile {
 	config := []faults.Dim{faults.Vary(schemeKey, "full+tail", "full+tail", "3/4", "2/3", "3/3"), faults.Vary("quorum.nodes", "9", "12")}
 	if fixed != nil {
@@ -93,6 +119,14 @@ func singleWriterProfile(fixed *quorums) faults.Profile {
 
 	return volumeProfile("db").With(faults.Profile{
 		Config: config,
+		Drills: append(storageDrills(fixed), faults.Drill{
+			Name: "segment move", Begins: faults.Timeout{Default: 20 * time.Millisecond},
+			Marks: []string{"quorum.filling", "quorum.member-filled", "quorum.segment-moved"}, End: "quorum.segment-moved",
+			Settings: []faults.Dim{faults.Vary("quorum.spares", "3"), faults.Vary("quorum.move", "5ms", "20ms"), faults.Vary(schemeKey, "4/6")},
+		}, takeoverDrill, faults.Drill{
+			Name: "replica start", Trigger: faults.ByRestart, Hosts: []string{replicaName},
+			Marks: []string{"quorum.replica-began"}, End: "quorum.replica-began",
+		}),
 		Variants: []faults.Variant{ // membership changes all the time
 			{Config: []faults.KV{{Key: "quorum.move", Value: "5ms"}}},
 			{Config: []faults.KV{{Key: "quorum.rebalance", Value: "5ms"}}},
@@ -100,9 +134,16 @@ func singleWriterProfile(fixed *quorums) faults.Profile {
 	})
 }
 
-func failoverProfile() faults.Profile {
+func failoverProfile(fixed *quorums) faults.Profile {
+	// A promoted replica keeps its cache, which reads must fill again between two rounds.
+	warm := []faults.Dim{
+		faults.Vary("cluster.instances", "2", "2", "3"), faults.Vary("pool.pages", "16", "64"),
+		faults.Vary("keys", "8", "16", "24"), faults.Vary("writes", "30", "50"),
+		faults.Vary("synchronous-commit", "on", "on", "on", "off"),
+	}
 	return volumeProfile("db", "db2", "db3").With(faults.Profile{
 		Config: []faults.Dim{faults.Vary("cluster.readers", "balanced")},
+		Drills: append(ha.Drills(warm...), storageDrills(fixed)...),
 		Variants: []faults.Variant{ // mostly cached reads, which an instance can answer without storage
 			{Params: []faults.KV{{Key: "writes", Value: "10"}}, Config: []faults.KV{{Key: "pool.pages", Value: "256"}}},
 		},
@@ -112,6 +153,7 @@ func failoverProfile() faults.Profile {
 func restoreProfile() faults.Profile {
 	return volumeProfile("db").With(faults.Profile{
 		Roles:    []faults.Role{{Hosts: []string{"store"}, Marks: []string{"objects.put", "objects.replaced", "objects.cleaned"}}},
+		Drills:   append(storageDrills(nil), takeoverDrill),
 		Timeouts: []faults.Timeout{{Setting: "backup.every"}, {Setting: "backup.keep"}},
 		Config:   []faults.Dim{faults.Vary("restore.region", "other")}, // swarm plans have the copier in only one seed of nine
 	})

@@ -306,7 +306,7 @@ func volumeFaults(uses scenario.Features, fixed *quorums, profile faults.Profile
 	f.TargetClients()
 	targetMembers(cmp.Or(fixed, fourOfSix), &f)
 
-	f.Layouts = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout}
+	f.Layouts = []faults.Dim{faults.Vary("quorum.spares", "0", "3", "3", "3", "3", "6"), rebuildLayout}
 	if fixed == nil {
 		f.Layouts = append(f.Layouts, faults.Dim{Key: schemeKey})
 	}

@@ -122,8 +122,10 @@ func listNodes(nodes []member.Node) string {
 	return format.List(names)
 }
 
-// rebuildLayout gives a storage monitor to three plans in eight.
-var rebuildLayout = faults.Vary(rebuildKey, "0s", "0s", "0s", "0s", "0s", "1s", "40ms", "100ms")
+// rebuildLayout leaves most plans the default storage monitor.
+var rebuildLayout = faults.Vary(rebuildKey, "1s", "1s", "1s", "1s", "1s", "1s", "0s", "100ms")
+
+var rebuildMarks = []string{"rebuild.reserved", "rebuild.filling", "rebuild.published", "rebuild.replacing"}
 
 // targetStorageMonitors extends the faults to the monitors and the register of a layout that has them.
 func targetStorageMonitors(rebuild time.Duration, f *scenario.Faults) {
@@ -137,9 +139,8 @@ func targetStorageMonitors(rebuild time.Duration, f *scenario.Faults) {
 	}
 	f.Markers = append(append(f.Markers, metadataName), storageMonitors...)
 
-	steps := []string{"rebuild.reserved", "rebuild.filling", "rebuild.published", "rebuild.replacing"}
 	f.Profile = f.Profile.With(faults.Profile{
-		Roles:    []faults.Role{{Hosts: storageMonitors, Marks: steps, RebuildsAfter: rebuild}, {Hosts: []string{metadataName}}},
-		Timeouts: []faults.Timeout{{Default: rebuild}}, Transitions: steps,
+		Roles:    []faults.Role{{Hosts: storageMonitors, Marks: rebuildMarks}, {Hosts: []string{metadataName}}},
+		Timeouts: []faults.Timeout{{Default: rebuild}}, Transitions: rebuildMarks,
 	})
 }

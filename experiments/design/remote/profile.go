@@ -18,6 +18,10 @@ func searchProfile() faults.Profile {
 		},
 		Timeouts:    []faults.Timeout{{Setting: "feedback.expiry"}, {Default: 50 * time.Millisecond}}, // heartbeat
 		Transitions: []string{"remote.taken-over", "remote.took-over", "remote.reconnected", "remote.resumed"},
+		Drills: []faults.Drill{
+			{Name: "writer restart", Trigger: faults.ByRestart, End: "remote.took-over"},
+			{Name: "storage restart", Trigger: faults.ByRestart, Hosts: []string{"log", "pages"}, End: "remote.reconnected"},
+		},
 		Config: []faults.Dim{
 			faults.Vary("remote.history", "1", "2KiB"), faults.Vary("remote.retry", "500us", "20ms"),
 			faults.Vary("disk.profile", "sata-ssd"), faults.Vary("pool.lasting", "on"), faults.Vary("feedback.every", "2ms"),

@@ -14,7 +14,20 @@ func searchProfile() faults.Profile {
 		Roles:       []faults.Role{{Hosts: []string{"db", "db2"}, Leader: true}},
 		Timeouts:    []faults.Timeout{{Default: 50 * time.Millisecond}}, // heartbeat
 		Transitions: []string{"copy.begun", "copy.finished", "copy.promoted", "standby.joined", "standby.copy-sent"},
-		Config:      []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("sched.stall", "2ms")},
+		Drills: []faults.Drill{{
+			Name: "promotion", Trigger: faults.ByRestart, End: "copy.promoted",
+			Settings: []faults.Dim{faults.Vary("standby.sync", "on"), faults.Vary("standby.promote", "on"),
+				faults.Vary("synchronous-commit", "on")},
+		}, {
+			Name: "standby restart", Trigger: faults.ByRestart, Hosts: []string{"db2"}, End: "standby.followed",
+			Marks: []string{"copy.opened", "standby.followed", "copy.log-flushed", "copy.restartpoint"},
+		}, {
+			Name: "base backup", Trigger: faults.ByOutage, Hosts: []string{"db2"}, Begins: faults.Timeout{Default: 30 * time.Millisecond},
+			Marks: []string{"copy.begun", "standby.copy-sent", "copy.finished"}, End: "copy.finished",
+			Settings: []faults.Dim{faults.Vary("standby.sync", "off"), faults.Vary("wal.held", "16KiB"),
+				faults.Vary("wal.segment", "16KiB")},
+		}},
+		Config: []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("sched.stall", "2ms")},
 		Variants: []faults.Variant{{ // This window carries under 1 MB/s: clients need a long timeout.
 			Params: []faults.KV{{Key: "timeout", Value: "1500ms"}},
 			Config: []faults.KV{{Key: "standby.window", Value: "1KiB"}},

@@ -28,6 +28,8 @@ type Options struct {
 	Checker *checkers.Checker
 	Reuse   *sim.Reuse
 
+	RoundMark string // if set, Result.Rounds counts it
+
 	RecordProtocol bool // fills Result.Protocol
 	RecordSyncs    bool // fills Result.Syncs
 	SkipStatements bool // saves the work behind Traced.Statements, in a run that nobody will look at

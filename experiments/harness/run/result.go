@@ -21,6 +21,7 @@ type Result struct {
 	Events   uint64
 	Virtual  time.Duration
 	Marks    map[string]uint64
+	Rounds   uint64            // how often Options.RoundMark was reached between the first operation and the final crash
 	Struck   map[string]uint64 // faults that really happened
 	Unfired  []int             // steps of the plan that never acted
 	Effects  []StepEffect      // what each step of the plan did
@@ -73,7 +74,7 @@ func (x *Run) result(why sim.Why) *Result {
 	r := &Result{
 		Plan: x.Plan, Why: why, Failure: x.World.Failure(), History: &x.Recorder.History,
 		Hash: x.World.Hash(), Events: x.World.Event(), Virtual: x.World.Now(),
-		Marks: x.World.Marks(), Struck: x.struck(), Unfired: x.unfired(), Effects: x.effects.finish(), Crashes: x.World.Crashes(),
+		Marks: x.World.Marks(), Rounds: x.rounds, Struck: x.struck(), Unfired: x.unfired(), Effects: x.effects.finish(), Crashes: x.World.Crashes(),
 		Protocol: x.protocol, Syncs: x.syncs, Interrupted: x.Interrupted, FinalEvent: x.finalEvent, forkedAt: x.forkedAt,
 		Refusals: x.Recorder.History.Exits, Evidence: x.System.Evidence,
 	}

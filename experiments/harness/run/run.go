@@ -59,8 +59,10 @@ type Run struct {
 	fork     setting.Fork
 	forkedAt uint64 // the last event before the fork; 0: none has happened
 
-	exitsBeforeQuiet int             // exits in the history when the faults had ended, or at the final crash
-	finalEvent       uint64          // the last event before the final crash
+	exitsBeforeQuiet int               // exits in the history when the faults had ended, or at the final crash
+	finalEvent       uint64            // the last event before the final crash
+	marksBeforeLoad  map[string]uint64 // with Options.RoundMark
+	rounds           uint64
 	backoff          *restartBackoff // nil while faults go on
 }
 
@@ -169,6 +171,9 @@ func (x *Run) CreateWorld() (err error) {
 	if x.Options.RecordSyncs {
 		x.World.RecordProtocol()
 	}
+	if x.Options.RoundMark != "" {
+		x.World.OnMark(sim.MarkOperation, "", 1, func() { x.marksBeforeLoad = x.World.Marks() })
+	}
 	if x.traced {
 		x.attachRecord()
 	} else if look := x.Options.Trace; look != nil {
@@ -273,6 +278,9 @@ func (x *Run) PowerCycle(limit func(lastStep time.Duration) time.Duration, gives
 	}
 	x.finalEvent = x.World.Event()
 	x.record.FinalCrashBegins()
+	if mark := x.Options.RoundMark; x.marksBeforeLoad != nil {
+		x.rounds = x.World.Marks()[mark] - x.marksBeforeLoad[mark]
+	}
 	if x.Options.RecordSyncs {
 		x.syncs = slices.DeleteFunc(x.World.ProtocolEvents(), func(e sim.ProtocolEvent) bool { return e.Disk == "" })
 	}

@@ -32,6 +32,12 @@
 // A hunt of 50 or more seeds is inconclusive if it misses a mark that the scenario requires.
 // With fpw=off, wal.compression=off or standby.sync=off, the marks of the disabled code are not required.
 //
+// # Drills
+//
+// Under Correlated and Windows, the odd seeds take the transitions of the scenario in turn (faults.Drill), without
+// windows. A hunt of 50 or more seeds is inconclusive if eight or more seeds of a drill have completed no round,
+// unless the user has given one of that drill's settings.
+//
 // # Windows
 //
 // Many protocol bugs need one message to arrive late while a node restarts. A window delays one
@@ -49,7 +55,7 @@
 // # How windows are drawn
 //
 // Under the strategy Windows, the first 16 of every 128 seeds only count how often each type
-// of message and sync occurs. Most of the other seeds delay one of the rarer types, and up to
+// of message and sync occurs. Most of the other seeds without a drill delay one of the rarer types, and up to
 // ten further types. Successive seeds pair each type with each disturbance. If a type occurred
 // in only a few of the counted runs, the plan repeats one of those runs up to the window (the
 // setting seed.offset). A single seed first repeats the 16 counting runs of its block, so its

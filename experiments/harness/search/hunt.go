@@ -72,6 +72,8 @@ type Totals struct {
 	Overloaded uint64 `json:",omitempty"`
 	// Windows is nil unless some plan had windows.
 	Windows *WindowCoverage `json:",omitempty"`
+	// Drills has the rounds of each transition that has an end mark, by name.
+	Drills map[string]DrillTotal `json:",omitempty"`
 	// Checks has what each check judged, by name, in CountedSeeds of the seeds.
 	// Those are fewer than Seeds if the hunt was resumed from a file without counts.
 	Checks       map[string]CheckTotal `json:",omitempty"`
@@ -214,6 +216,8 @@ func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
 		return aimedPlan{plan: Swarm{}.Plan(h.Scenario, seed)}
 	case *Windows:
 		return s.aim(ctx, h.Scenario, seed)
+	case Correlated:
+		return s.draw(h.Scenario, seed)
 	}
 	return aimedPlan{plan: h.Strategy.Plan(h.Scenario, seed)}
 }
@@ -257,9 +261,15 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	surveys := windows != nil && windows.Surveys(seed) && faults.Print(p) == faults.Print(windows.withValues(h.Scenario, drawn.plan))
 
 	opt := run.Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !h.KeepStatements}
+	if drawn.drill != nil {
+		opt.RoundMark = drawn.drill.End
+	}
 	m, r, err := h.runPlan(p, opt)
 	if err != nil {
 		return nil, err
+	}
+	if opt.RoundMark != "" {
+		r.drills = h.drillTotalOf(drawn.drill, m.Result)
 	}
 	if surveys && m.Why != sim.TooMany && m.Failure == nil {
 		windows.Observe(h.Scenario, seed, m.Protocol)
@@ -312,7 +322,7 @@ func tallyOf(before *Totals) tally {
 	}
 	t := tally{Totals: *before, planned: setOf(before.Planned), struck: setOf(before.Struck)}
 	t.Marks, t.Checks, t.Demands = maps.Clone(before.Marks), maps.Clone(before.Checks), maps.Clone(before.Demands)
-	t.Failures, t.Windows = nil, mergeCoverage(nil, before.Windows)
+	t.Failures, t.Windows, t.Drills = nil, mergeCoverage(nil, before.Windows), maps.Clone(before.Drills)
 	for _, g := range before.Failures {
 		t.Failures = append(t.Failures, Group{g.Breach, slices.Clone(g.Seeds)})
 	}
@@ -328,6 +338,7 @@ func (t *tally) add(r *Row) {
 	t.PorcupineOps += r.PorcupineOps
 	t.addChecks(1, r.checks)
 	t.addDemands(r.Demands)
+	t.addDrills(r.drills)
 	if r.Overloaded {
 		t.Overloaded++
 	}

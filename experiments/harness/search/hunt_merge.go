@@ -21,6 +21,7 @@ func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	t.PorcupineOps += second.PorcupineOps
 	t.addChecks(second.CountedSeeds, second.Checks)
 	t.addDemands(second.Demands)
+	t.addDrills(second.Drills)
 	t.Kills += second.Kills
 	t.PowerOffs += second.PowerOffs
 	t.Torn += second.Torn

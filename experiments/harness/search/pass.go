@@ -2,6 +2,7 @@ package search
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"tornpage/checkers"
@@ -38,6 +39,15 @@ func (t *Totals) AllGaps() pass.Gaps {
 			gaps = append(gaps, pass.Gap{
 				Reason: t.DescribeMissed(mark),
 				Next:   "run more seeds, unless one of your settings turns that code off",
+			})
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(t.Drills)) {
+		if d := t.Drills[name]; d.Rounds == 0 && !d.Optional && d.Seeds >= enoughDrillSeeds && t.Seeds >= EnoughSeeds {
+			gaps = append(gaps, pass.Gap{
+				Reason: fmt.Sprintf("the transition %q was never completed in its %s", name, format.Plural(d.Seeds, "seed")),
+				Next:   "run more seeds, unless one of your settings rules it out",
 			})
 		}
 	}

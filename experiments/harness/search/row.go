@@ -45,6 +45,7 @@ type Row struct {
 	group   run.Breach // of a failed run
 	marks   map[string]uint64
 	checks  map[string]CheckTotal
+	drills  map[string]DrillTotal
 	windows *WindowCoverage
 	gaps    pass.Gaps
 }

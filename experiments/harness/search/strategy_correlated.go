@@ -10,8 +10,8 @@ import (
 )
 
 // Correlated draws plans with faults.Correlated from
-// the profile that the scenario declares. One seed in twelve gets the plan of PCT
-// instead, whose faults are independent and assume nothing about the design.
+// the profile that the scenario declares. Every other seed runs one of its drills. Of the rest, one in twelve gets the plan
+// of PCT instead, whose faults are independent and assume nothing about the design.
 type Correlated run.Overrides
 
 // Name implements Strategy.
@@ -24,14 +24,13 @@ func (Correlated) About() string {
 
 // Plan implements Strategy.
 func (c Correlated) Plan(sc run.Scenario, seed uint64) faults.Plan {
-	p, _ := c.draw(sc, seed)
-	return p
+	return c.draw(sc, seed).plan
 }
 
-// draw returns the plan of a seed and the space of its layout.
-func (c Correlated) draw(sc run.Scenario, seed uint64) (faults.Plan, faults.Space) {
+// draw returns the plan of a seed, with its drill and the space of its layout.
+func (c Correlated) draw(sc run.Scenario, seed uint64) aimedPlan {
 	if sc.FixedSteps != nil {
-		return sc.Plan(seed), sc.Space
+		return aimedPlan{plan: sc.Plan(seed), space: sc.Space}
 	}
 	if sc.DrawVariant != nil {
 		if variant, isDrawn := sc.DrawVariant(seed, run.Overrides(c)); isDrawn {
@@ -40,14 +39,21 @@ func (c Correlated) draw(sc run.Scenario, seed uint64) (faults.Plan, faults.Spac
 	}
 
 	tuner, overrides := tunerOf(sc), run.Overrides(c)
-	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 12) {
-		return tuner.Fit(PCT{}.Plan(sc, seed), overrides), tuner.Space()
+	drill := drillOf(tuner.Space().Profile.Drills, seed)
+	if r := draw.New(seed, "strategy", "correlated"); drill == nil && r.Chance(1, 12) {
+		return aimedPlan{plan: tuner.Fit(PCT{}.Plan(sc, seed), overrides), space: tuner.Space()}
 	}
 
-	layout, space := tuner.DrawLayout(seed, overrides)
-	p := faults.Correlated(seed, space, c.Fixed...)
+	// A drill's settings may add nodes, and they exclude the variants that would change them.
+	needed := c.drawDrillSettings(drill, seed)
+	decided := run.Overrides{Fixed: slices.Concat(c.Fixed, needed.Fixed), Values: slices.Concat(c.Values, needed.Values)}
+	layout, space := tuner.DrawLayout(seed, decided)
+	p := faults.Correlated(seed, space, decided.Fixed...)
 	p.Config = faults.WithValues(p.Config, layout...)
-	p = tuner.Vary(p, space, overrides)
+	p = tuner.Vary(needed.Apply(p, sc.Set), space, overrides)
+	if drill != nil {
+		p = faults.DrillPlan(overrides.Apply(p, sc.Set), space, *drill, c.Fixed...)
+	}
 
 	// A client whose request was lost must retry before the progress check expires.
 	// Plans with a timeout of a minute lose no requests.
@@ -59,7 +65,7 @@ func (c Correlated) draw(sc run.Scenario, seed uint64) (faults.Plan, faults.Spac
 	if sc.AlwaysAimed {
 		p.Steps = append(sc.Aimed(seed), p.Steps...)
 	}
-	return p, space
+	return aimedPlan{plan: p, space: space, drill: drill}
 }
 
 func tunerOf(sc run.Scenario) run.Tuner {

@@ -136,9 +136,11 @@ func (w *Windows) scheduleOf(ctx context.Context, sc run.Scenario, seed uint64) 
 	return b.schedule
 }
 
-// aimedPlan is a plan with what is needed to tell which of its windows happened.
+// aimedPlan is a plan with what is needed to tell which of its windows and rounds happened.
 type aimedPlan struct {
 	plan     faults.Plan
+	space    faults.Space
+	drill    *faults.Drill   // nil: it is no drill
 	schedule *windowSchedule // nil: the plan has no windows
 	windows  []faults.Window
 	evidence [][]int // as from faults.AddWindows
@@ -147,13 +149,13 @@ type aimedPlan struct {
 // aim draws the plan of a seed. If few survey runs had the first window's type, the plan
 // usually replays one of them up to that window, which a new run would seldom reach.
 func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) aimedPlan {
-	r := draw.New(seed, "strategy", "windows")
-	if positionOf(seed) < firstAimed || sc.FixedSteps != nil || r.Chance(1, 6) {
-		return aimedPlan{plan: w.Correlated.Plan(sc, seed)}
+	plain, r := w.draw(sc, seed), draw.New(seed, "strategy", "windows")
+	if positionOf(seed) < firstAimed || sc.FixedSteps != nil || plain.drill != nil || r.Chance(1, 6) {
+		return plain
 	}
 	a := aimedPlan{schedule: w.scheduleOf(ctx, sc, seed)}
 	if a.schedule == nil || len(a.schedule.types) == 0 {
-		return aimedPlan{plan: w.Correlated.Plan(sc, seed)}
+		return plain
 	}
 	aims, base := a.schedule.aims[positionOf(seed)], seed
 	run := -1
@@ -169,13 +171,17 @@ func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) aimedPl
 			a.windows = append(a.windows, aim.window(run))
 		}
 	}
-	p, space := w.draw(sc, base)
+	drawn := plain
+	if base != seed {
+		drawn = w.draw(sc, base)
+	}
+	p := drawn.plan
 	if p.Seed = seed; base != seed {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "seed.offset", Value: strconv.FormatUint(seed-base, 10)})
 	}
-	aimed, evidence := faults.AddWindows(w.withValues(sc, p), space, a.windows)
+	aimed, evidence := faults.AddWindows(w.withValues(sc, p), drawn.space, a.windows)
 	if base != seed && len(evidence[0]) == 0 { // only the first window is sure to happen, and without it the plan could repeat the survey's run
-		return aimedPlan{plan: w.Correlated.Plan(sc, seed)}
+		return plain
 	}
 	p.Steps = aimed.Steps
 	a.plan, a.evidence = p, evidence

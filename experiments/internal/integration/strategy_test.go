@@ -132,7 +132,7 @@ func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 	const seeds = 300
 	var saturated []faults.Plan
 	for seed := uint64(1); seed <= seeds; seed++ {
-		plan := search.Correlated{}.Plan(sc.Harness(), seed)
+		plan := search.Correlated{}.Plan(sc.Harness(), 2*seed) // the odd seeds are drills, which set their own pace
 		load := faults.NewValues("", plan.Params)
 		if load.Int("clients", 1, 1, 1<<30) >= 16 && load.Duration("think", time.Hour, 0, time.Hour) <= time.Millisecond {
 			saturated = append(saturated, plan)
@@ -142,7 +142,7 @@ func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 
 	grouped, operations := 0, 0
 	for _, plan := range saturated[:12] {
-		r := runGreen(t, plan, run.Options{})
+		r := runGreen(t, plan.WithSteps(nil), run.Options{}) // under lasting faults, a few clients work on alone
 		grouped += int(r.Marks["commit.grouped"])
 		operations += len(r.History.Ops)
 	}

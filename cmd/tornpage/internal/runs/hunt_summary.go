@@ -48,6 +48,11 @@ func printTotals(
 			100*w.Covered/w.Pairs, format.Count(w.Covered), format.Count(w.Pairs),
 			format.Plural(len(w.Types), "type"), format.Plural(len(w.Disturbances), "disturbance"))
 	}
+	for _, name := range sortedKeys(t.Drills) {
+		if d := t.Drills[name]; f.verbose {
+			fmt.Fprintf(a.Out, "drill: %s: %s in %s\n", name, format.Plural(d.Rounds, "round"), format.Plural(d.Seeds, "seed"))
+		}
+	}
 	printDemandTotals(a, t)
 	printExcusedTotals(a, t)
 	f.statements.print(a, t.Seeds)

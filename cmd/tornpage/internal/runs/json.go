@@ -167,6 +167,7 @@ type HuntJSON struct {
 	Windows     *WindowsJSON      `json:"windows,omitempty"`
 	Interrupted bool              `json:"interrupted,omitempty"`
 
+	Drills       map[string]search.DrillTotal `json:"drills,omitempty"`
 	Checks       map[string]search.CheckTotal `json:"checks,omitempty"`
 	CountedSeeds uint64                       `json:"counted_seeds"` // that Checks covers
 	Unexercised  []string                     `json:"checks_never_exercised"`
@@ -189,7 +190,7 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *search.Totals, wall tim
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
 		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Windows: windowsJSON(t),
-		Overloaded: t.Overloaded, Checks: t.Checks, CountedSeeds: t.CountedSeeds, Unexercised: append([]string{}, t.Unexercised()...),
+		Drills: t.Drills, Overloaded: t.Overloaded, Checks: t.Checks, CountedSeeds: t.CountedSeeds, Unexercised: append([]string{}, t.Unexercised()...),
 	}
 	for _, name := range sortedKeys(t.Demands) {
 		j.Demands = append(j.Demands, demandJSON{name, t.Demands[name].Result(), t.Demands[name]})

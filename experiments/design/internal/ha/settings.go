@@ -39,6 +39,18 @@ func ReadConfig(v *scenario.Values) cluster.Config {
 // Layout is the numbers of monitors that plans draw.
 func Layout() faults.Dim { return faults.Vary("cluster.monitors", "3", "3", "1") }
 
+// Drills returns the planned and the unplanned change of writers, under settings that allow them.
+func Drills(settings ...faults.Dim) []faults.Drill {
+	return []faults.Drill{{
+		Name: "switchover", Trigger: faults.BySwitchover, Settings: settings,
+		Marks: []string{"cluster.draining", "cluster.released", "cluster.decided", "cluster.opened"}, End: "cluster.released",
+	}, {
+		Name: "failover", Trigger: faults.ByOutage, Begins: faults.Timeout{Setting: "cluster.lease"},
+		Settings: append(slices.Clip(settings), faults.Vary("cluster.lease", "30ms", "50ms")),
+		Marks:    []string{"cluster.proposed", "cluster.decided", "cluster.opened", "cluster.renamed"}, End: "cluster.opened",
+	}}
+}
+
 // ExtendFaults adds the monitors and switchovers to a design's faults.
 func ExtendFaults(layout *scenario.Values, f *scenario.Faults) {
 	monitors := faults.Role{Hosts: ReadConfig(layout).Monitors,
