@@ -162,6 +162,23 @@ func (o *Oracle) Check(id page.ID, at page.LSN, got *page.Page) Verdict {
 	return o.compare(id, at, want, got, c, n-1)
 }
 
+// CheckSize verifies the number of blocks that storage reported for a relation as of at: no page lies just beyond
+// them, and the last one is not truncated. It may be one that the engine has allocated and never logged.
+func (o *Oracle) CheckSize(rel page.Rel, at page.LSN, blocks uint32) Verdict {
+	if next := o.Check(page.ID{Rel: rel, Block: blocks}, at, nil); !next.Green() || blocks == 0 {
+		return next
+	}
+
+	last := page.ID{Rel: rel, Block: blocks - 1}
+	if c := o.find(last); c != nil {
+		if n := c.upTo(at); n > 0 && c.versions[n-1].cut {
+			return broken(pagesCheck, nil, "%v at %v: want no page after the truncation at %v, got a size that includes it",
+				last, at, c.versions[n-1].lsn).onPage(last, at)
+		}
+	}
+	return holds(pagesCheck)
+}
+
 // samePage is the quick answer of most checks: equal bytes, but for what compare
 // leaves out of any standard page. That is the checksum, which is only right on what
 // was sealed, and the hole between line pointers and tuples, often most of the page.

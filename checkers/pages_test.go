@@ -146,6 +146,21 @@ func TestOlderWholeVersionIsNamed(t *testing.T) {
 	require.Equal(t, page.LSN(16), o.Latest(id))
 }
 
+func TestSizeIsCheckedInBothDirections(t *testing.T) {
+	const rel = page.Rel(3)
+	o, p := NewOracle(Masking{}), samplePage()
+	for block := range uint32(3) {
+		require.True(t, o.Appended(page.ID{Rel: rel, Block: block}, 8, &p).Green())
+	}
+	require.True(t, o.Truncated(rel, 1, 16).Green())
+
+	for at, size := range map[page.LSN]uint32{8: 3, 16: 1} {
+		for blocks := range uint32(4) {
+			require.Equal(t, blocks == size, o.CheckSize(rel, at, blocks).Green(), "%d blocks at %v", blocks, at)
+		}
+	}
+}
+
 // Only a leaf's line pointers have hints: elsewhere, and in a metapage's
 // content, the same bits count.
 func TestHintsOfLeavesOnly(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/dbrun/oracle"
+	"tornpage/experiments/scenario"
 	"tornpage/internal/embedded"
 	"tornpage/sim"
 )
@@ -53,6 +54,14 @@ func (f *TrackedFollower) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
 		f.x.CheckPage(id, at, nil)
 	}
 	return err
+}
+
+func (f *TrackedFollower) Size(rel page.Rel, at wal.LSN) (uint32, error) {
+	blocks, err := f.Follower.Size(rel, at)
+	if err == nil && f.x.Env.Mode == scenario.Checked {
+		f.x.Observer.CheckReplicaSize(rel, at, blocks)
+	}
+	return blocks, err
 }
 
 // pageReplayer is a follower with pages of its own, which can be behind what it has given to readers.

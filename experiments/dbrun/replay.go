@@ -43,7 +43,9 @@ type replayChecker struct {
 	replica *replica.Replica
 	pending []wal.Record // of the current batch, and not yet seen applied
 	refs    []wal.PageRef
-	batches uint // that the replica has applied
+
+	batches      uint // that the replica has applied
+	hasTruncated bool // the last one has a truncation
 }
 
 // inspectedMachine calls a function before each point at which a task gives way to others.
@@ -78,33 +80,19 @@ func (c *replayChecker) Next() (engine.Batch, error) {
 	c.inspect()
 	c.pending = nil // the follower reuses their memory
 
-	// A replica that has just started fills its cache while it catches up. Readers would meet few of those pages.
-	if c.batches++; bits.OnesCount(c.batches) == 1 && c.replica.Serving() {
-		c.checkCache()
+	// A replica that has just started fills its cache while it catches up. Readers would meet few of those pages,
+	// and none that a truncation has left behind until the relation grows again.
+	if c.batches++; (bits.OnesCount(c.batches) == 1 || c.hasTruncated) && c.replica.Serving() {
+		c.x.Observer.CheckReplicaCache(c.replica.Engine().Pool(), c.replica.WAL().Inserted)
 	}
 
 	batch, err := c.Follower.Next()
 	c.pending = batch.Records
-	return batch, err
-}
-
-// checkCache compares all cached pages with the page oracle, as of the WAL that the replica has applied.
-func (c *replayChecker) checkCache() {
-	applied := c.replica.WAL().Inserted
-	c.replica.Pages(func(id page.ID, p *page.Page) {
-		if page.LSNOf(id, p) != 0 { // otherwise no record has changed it yet
-			c.x.CheckPage(id, applied, p)
-		}
+	c.hasTruncated = slices.ContainsFunc(batch.Records, func(rec wal.Record) bool {
+		_, _, truncates, _ := rec.Truncate()
+		return truncates
 	})
-}
-
-// Size implements engine.Follower. It verifies that the WAL has no page just beyond the size.
-func (c *replayChecker) Size(rel page.Rel, at wal.LSN) (uint32, error) {
-	blocks, err := c.Follower.Size(rel, at)
-	if err == nil {
-		c.x.CheckPage(page.ID{Rel: rel, Block: blocks}, at, nil)
-	}
-	return blocks, err
+	return batch, err
 }
 
 func (c *replayChecker) inspect() {

@@ -85,8 +85,27 @@ func (o *Observer) CheckPool(w Writer, pool *buffer.Pool) {
 // CheckReplicaPage verifies a page that a replica read as of an LSN; nil if it found none.
 func (o *Observer) CheckReplicaPage(id page.ID, at wal.LSN, p *page.Page) {
 	o.countRead()
-	if v := o.Oracle.Check(id, at, p); !v.Green() {
-		v.What = "on a replica, " + v.What
+	o.pageAt("on a replica", o.Oracle.Check(id, at, p))
+}
+
+// CheckReplicaCache verifies all pages in the pool of a replica that has applied the WAL up to an LSN.
+func (o *Observer) CheckReplicaCache(pool *buffer.Pool, at wal.LSN) {
+	pool.Each(func(id page.ID, p *page.Page) {
+		if page.LSNOf(id, p) != 0 { // otherwise no record has changed it yet
+			o.pageAt("in a replica's cache", o.Oracle.Check(id, at, p))
+		}
+	})
+}
+
+// CheckReplicaSize verifies the number of blocks that a replica found in a relation as of an LSN.
+func (o *Observer) CheckReplicaSize(rel page.Rel, at wal.LSN, blocks uint32) {
+	o.pageAt("on a replica", o.Oracle.CheckSize(rel, at, blocks))
+}
+
+// pageAt records a verdict of the page oracle, and says where the page was.
+func (o *Observer) pageAt(place string, v checkers.Verdict) {
+	if !v.Green() {
+		v.What = place + ", " + v.What
 		o.page(v)
 	}
 }

@@ -36,13 +36,18 @@ type zoneChecker struct {
 
 	durable      map[string]volume.Position // the most that a zone has reported
 	acknowledged volume.Position            // the most that any writer has
+
+	offered map[string][]fileList // the copies that were sent to each server, mirrors included
 }
 
 func newZoneChecker(env *scenario.Env) *zoneChecker {
 	if env.Mode&(scenario.Checked|scenario.Long|scenario.Measured) == 0 {
 		return nil
 	}
-	return &zoneChecker{First: violation.NewFirst(env, zonesCheck.Name, "sync"), env: env, staleUntil: -1, durable: map[string]volume.Position{}}
+	return &zoneChecker{
+		First: violation.NewFirst(env, zonesCheck.Name, "sync"), env: env, staleUntil: -1,
+		durable: map[string]volume.Position{}, offered: map[string][]fileList{},
+	}
 }
 
 func isBefore(p, q volume.Position) bool {

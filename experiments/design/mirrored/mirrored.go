@@ -162,10 +162,11 @@ func volumeServers(env *scenario.Env, z zone, cfg volume.Config, check *zoneChec
 	cfg.Disk = volumeDisk
 	mirrored := cfg
 	mirrored.Mirror = z.mirror
+	server := func(m host.Machine) host.Machine { return check.watchCopies(env.Server(m), cfg.ListenPort()) }
 
 	return []scenario.Node{
-		env.StorageNode(z.mirror, z.name, func(m host.Machine) { volume.Run(env.Server(m), cfg) }, volumeDisk),
-		env.StorageNode(z.volume, z.name, func(m host.Machine) { volume.Run(check.watchServer(env.Server(m), z, cfg.ListenPort()), mirrored) }, volumeDisk),
+		env.StorageNode(z.mirror, z.name, func(m host.Machine) { volume.Run(server(m), cfg) }, volumeDisk),
+		env.StorageNode(z.volume, z.name, func(m host.Machine) { volume.Run(check.watchServer(server(m), z, cfg.ListenPort()), mirrored) }, volumeDisk),
 	}
 }
 

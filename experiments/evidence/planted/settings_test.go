@@ -118,6 +118,19 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			config disk.profile=hdd disk.cache=1 pool.pages=16 heap.lines=4 vacuum.nap=5ms vacuum.threshold=1
 			after 20 client.operation for 10ms disk db-m/data eio-read`, "leaks broken.*holds a pin"},
 
+		// The comparison at the end of a transition finds a wrong copy, whether or not a client reads it.
+		{"base-backup-omits-last-block", `scenario streaming/register keys=12 writes=80 ops=600 think=4ms
+			config rows.per-page=1 standby.sync=off wal.held=16KiB wal.segment=16KiB checkpoint.records=10
+			after 100 client.operation for 50ms kill db2`, "checkpoints broken.*in the base backup of db2"},
+		{"volume-copy-omits-last-block", `scenario mirrored/register
+			after 100 client.operation disk mir2-m/volume lose`, "zones broken.*mir2 has copied the volume"},
+		{"replica-keeps-truncated-pages", `scenario streaming/register table=indexed drain=24 keys=8 ops=160
+			config heap.lines=2`, "pages broken.*in a replica's cache"},
+		{"replica-size-includes-emptied-extents", `scenario quorum/register table=indexed drain=24 keys=8 ops=160
+			config quorum.extent=1 heap.lines=2 reread=2ms
+			after 1 vacuum.cut on db for 1ms kill replica
+			after 2 vacuum.cut on db for 1ms kill replica`, "pages broken.*a size that includes it"},
+
 		// These two also show that the report of a wrong read names the server and the WAL record.
 		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
 		{"standby-trusts-killed-entries", slowReplicaReads("tree.items=0 checkpoint.records=10"), `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},

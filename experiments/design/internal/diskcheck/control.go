@@ -7,17 +7,21 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/watch"
 )
 
 const controlFile = "control"
 
 // checkControlWrite verifies what a new control file promises to recovery.
-func (s *storageChecker) checkControlWrite(b []byte, offset int64) (durable func()) {
+func (s *storageChecker) checkControlWrite(f *watch.File, b []byte, offset int64) (durable func()) {
 	next, err := wal.DecodeControl(b)
 	if err != nil {
 		return nil
 	}
 
+	if isFirst := f.Name != controlFile; isFirst && s.discarded { // it gets its name last
+		s.checkBaseBackup(next.Redo)
+	}
 	if old := s.control; old != nil {
 		s.crashSafe.Count(1)
 		if offset == s.controlOffset {
@@ -56,12 +60,16 @@ func (s *storageChecker) checkCheckpoint(redo wal.LSN) {
 		return
 	}
 
-	id := slices.MinFunc(missed, func(a, b page.ID) int { return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block)) })
+	id := slices.MinFunc(missed, comparePages)
 	first, state := s.changes[id][0], "not written"
 	if lsn, written := s.writtenLSN[id]; written && lsn >= first.end {
 		state = "written but not synced"
 	}
 	s.checkpoints.Fail("a checkpoint of %s moved the redo point to %v, but the change of %v at %v was %s", s.server, redo, id, first.end, state)
+}
+
+func comparePages(a, b page.ID) int {
+	return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block))
 }
 
 // requireControl fails if the server builds on a control file that a power failure could still take away.

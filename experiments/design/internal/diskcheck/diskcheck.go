@@ -1,7 +1,7 @@
 // Package diskcheck asks, at each disk operation of engine/local, whether recovery would succeed
 // after a crash at that moment. It needs no crash, and covers writers and standbys alike.
 //
-// The check "checkpoints" has the rules that move the redo point and log images (L6, L8).
+// The check "checkpoints" has the rules that move the redo point and log images (L6, L8), and compares base backups.
 // The check "crash-safe" has the others, and counts the page writes that could tear beyond repair.
 // Both see the engine's own calls, above any wrapper of its disks. Nothing counts as durable until
 // this boot has synced it, since a killed process may have left it in the page cache only (L9).
@@ -73,7 +73,7 @@ func (c *checks) verdicts() []checkers.Verdict {
 func (c *checks) observe(storage *local.Storage) local.Observer {
 	c.observed = true
 	return &storageChecker{
-		checks: c, storage: storage, segments: map[*watch.File][]byte{},
+		checks: c, storage: storage, segments: map[*watch.File][]byte{}, copied: map[page.ID]*page.Page{},
 		changes: map[page.ID][]change{}, writtenLSN: map[page.ID]wal.LSN{}, images: map[page.ID]PageImages{},
 	}
 }
@@ -103,7 +103,8 @@ type storageChecker struct {
 	uncounted   []wal.LSN            // the ends of the changes that no checkpoint has covered yet
 	writtenLSN  map[page.ID]wal.LSN  // of the last write since recovery ended
 	images      map[page.ID]PageImages
-	truncations []truncation // that are logged, and not yet made
+	copied      map[page.ID]*page.Page // by a base backup
+	truncations []truncation           // that are logged, and not yet made
 }
 
 type change struct {

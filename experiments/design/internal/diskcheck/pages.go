@@ -27,9 +27,12 @@ func canTear(env *scenario.Env, server string) bool {
 
 func (s *storageChecker) checkDataWrite(f *watch.File, b []byte, offset int64) (durable func()) {
 	if strings.HasPrefix(f.Name, controlFile) {
-		return s.checkControlWrite(b, offset)
+		return s.checkControlWrite(f, b, offset)
 	}
 	rel, isRelation := relationOf(f.Name)
+	if isRelation && s.discarded {
+		s.noteCopied(rel, b, offset)
+	}
 	if !isRelation || len(b) != page.Size {
 		return nil
 	}
