@@ -7,9 +7,6 @@ import (
 	"tornpage/sim"
 )
 
-// opsPerAimedCrash is how many client operations pay for one further crash.
-const opsPerAimedCrash = 16
-
 // hardToHit are the kinds of fault that often miss even when they are aimed, and so get a second chance.
 var hardToHit = []Kind{KindDrop, KindCorrupt, KindDup, KindMisdirectRead}
 
@@ -29,9 +26,6 @@ func AddAimedFaults(p Plan, s Space) Plan {
 		}
 		if hasStorage(g) && g.Chance(1, 4) {
 			g.failAwaitedReads()
-		}
-		if g.Chance(1, 2) {
-			g.crashOften()
 		}
 	}
 
@@ -190,16 +184,4 @@ func (g *generator) aimAtLinks(f LinkFaults) {
 func (g *generator) mayLoseRequest(a Action) bool {
 	timeout, _ := Lookup(g.plan.Params, "timeout")
 	return timeout == FormatDuration(time.Minute) && Describe(a).BreaksConnections
-}
-
-// crashOften adds quick restarts in proportion to the operations. A recovery costs little beside the work between two of them.
-func (g *generator) crashOften() {
-	const most = 32
-	for range min(g.ops/opsPerAimedCrash, most) {
-		g.anchor, g.subject = OnMark(1+g.N(g.ops), sim.MarkOperation, "").After(g.upTo(g.latency)), g.server()
-		if g.Chance(1, 3) {
-			g.anchorAt(g.drawMark())
-		}
-		g.restart(0, g.brief(), g.subject)
-	}
 }

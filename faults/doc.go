@@ -174,8 +174,7 @@
 //
 // Plans for the database then get more (aim.go). Each tolerated kind of fault that the episodes seldom
 // have is added to a quarter of them or more. Errors of disks begin within a call, or at a read for which another task
-// waits. Half of the plans get a further crash for every 16
-// operations. Some leave faults in place that the design declares it serves through (lasting.go).
+// waits. Some leave faults in place that the design declares it serves through (lasting.go).
 //
 // # Promises
 //

@@ -55,13 +55,11 @@ func Disturbances(s Space) []string {
 	return slices.Compact(all)
 }
 
-// AddWindows adds steps for the windows to a plan of the space, within its budget. The
-// second result lists steps for each window: it has happened if one of them fired.
-func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
-	evidence := make([][]int, len(windows))
+// AddWindows adds steps for the windows to a plan of the space, within its budget. It reports whether the first window is among them.
+func AddWindows(p Plan, s Space, windows []Window) (_ Plan, hasFirst bool) {
 	g, quiets, ok := reopen(p, s, "faults.windows")
 	if !ok {
-		return p, evidence
+		return p, false
 	}
 	end := len(g.plan.Steps)
 	for round := range oneOf(g, 1, 2, 4) {
@@ -69,8 +67,8 @@ func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
 			if round > 0 && len(g.plan.Steps)-end >= maxWindowSteps {
 				break
 			}
-			if step, ok := g.addWindow(w); ok {
-				evidence[i] = append(evidence[i], step)
+			if g.addWindow(w) && i == 0 {
+				hasFirst = true
 			}
 		}
 	}
@@ -80,7 +78,7 @@ func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
 		}
 		g.plan.Steps = append(g.plan.Steps, quiet)
 	}
-	return g.plan, evidence
+	return g.plan, hasFirst
 }
 
 // reopen returns a generator that adds to a plan, and the plan's closing quiet steps, which it has
@@ -102,12 +100,11 @@ func reopen(p Plan, s Space, stream string) (g *generator, quiets []Step, ok boo
 	return g, slices.Clone(p.Steps[end:]), true
 }
 
-// addWindow holds one occurrence of the window's event and adds the disturbance. It
-// returns the step that shows, by firing, that both happened.
-func (g *generator) addWindow(w Window) (step int, ok bool) {
+// addWindow holds one occurrence of the window's event and adds the disturbance. It adds both or neither.
+func (g *generator) addWindow(w Window) (isAdded bool) {
 	events := slices.DeleteFunc(slices.Clone(w.Events), func(e sim.ProtocolEvent) bool { return !slices.Contains(g.names.Hosts, e.Process) })
 	if len(events) == 0 {
-		return 0, false
+		return false
 	}
 	e, other := oneOf(g, events...), oneOf(g, events...)
 	if other.Count > e.Count { // more has happened to that process
@@ -124,10 +121,10 @@ func (g *generator) addWindow(w Window) (step int, ok bool) {
 	g.hold(e, min(length, maxFaultTime/2).Truncate(time.Microsecond))
 	if len(g.plan.Steps) == held || held == before && w.Disturbance != waitDisturbance {
 		g.plan.Steps = g.plan.Steps[:before]
-		return 0, false
+		return false
 	}
 	g.longest = max(g.longest, length)
-	return before, true
+	return true
 }
 
 // hold delays what a process is about to send or sync. The steps last for an instant, so

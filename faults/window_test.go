@@ -23,25 +23,27 @@ func TestWindowsStayWithinSpaceAndBudget(t *testing.T) {
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		base, windows := Correlated(rapid.Uint64().Draw(t, "seed"), s), rapid.SliceOfN(window, 1, 4).Draw(t, "windows")
-		p, evidence := AddWindows(base, s, windows)
+		p, hasFirst := AddWindows(base, s, windows)
 		require.NoError(t, p.Check())
 		require.NoError(t, s.Names.Check(p))
 		ok, why := Within(p, *s.Budget)
 		require.True(t, ok, why)
 		require.Equal(t, Quiet{}, p.Steps[len(p.Steps)-1].Action)
-		for i, w := range windows {
-			if w.Disturbance != "damage n" { // the budget may be used up
-				require.Equal(t, w.Events[0].Process == "absent", len(evidence[i]) == 0)
-			}
-			for _, step := range evidence[i] {
-				trigger := p.Steps[step].Trigger
-				trigger.Delay = 0
-				require.Equal(t, w.Events[0].Mark, trigger.Mark)
-				require.True(t, slices.ContainsFunc(p.Steps, func(s Step) bool {
-					link, _ := s.Action.(Link)
-					disk, _ := s.Action.(Disk)
-					return s.Trigger == trigger && link.Faults.Delay+disk.Faults.SyncDelay > 0
-				}), "no step holds the event")
+		if w := windows[0]; w.Disturbance != "damage n" { // the budget may be used up
+			require.Equal(t, w.Events[0].Process != "absent", hasFirst)
+		}
+
+		for _, w := range windows {
+			mark := w.Events[0].Mark
+			isTriggered := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Trigger.Mark == mark })
+			isHeld := slices.ContainsFunc(p.Steps, func(s Step) bool {
+				link, _ := s.Action.(Link)
+				disk, _ := s.Action.(Disk)
+				return s.Trigger.Mark == mark && s.Trigger.Delay == 0 && link.Faults.Delay+disk.Faults.SyncDelay > 0
+			})
+			require.Equal(t, isTriggered, isHeld, "a disturbance without a step that holds the event")
+			if w.Disturbance != "damage n" {
+				require.Equal(t, w.Events[0].Process != "absent", isHeld)
 			}
 		}
 	})

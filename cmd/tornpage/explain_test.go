@@ -71,13 +71,13 @@ func TestHelpFitsOneScreenAndNamesEveryCommand(t *testing.T) {
 	}
 }
 
-func TestWindowsNeedVerbose(t *testing.T) {
+func TestDrillsNeedVerbose(t *testing.T) {
 	testtier.FullOnly(t)
 	const hunt = "hunt local/register --seeds 40"
 	quiet, _ := expectExit(t, app.ExitClean, hunt)
-	assert.NotContains(t, quiet, "windows:")
+	assert.NotContains(t, quiet, "drill:")
 	verbose, _ := expectExit(t, app.ExitClean, hunt+" -v")
-	assert.Regexp(t, `windows: \d+% covered`, verbose)
+	assert.Regexp(t, `drill: checkpoint: [1-9][\d,]* rounds in \d+ seeds`, verbose)
 }
 
 func TestSmallUsageErrors(t *testing.T) {

@@ -49,9 +49,6 @@
 //	after 2 send.51.3 on controller for 1us           link controller -> ps1 delay=150ms
 //	after 2 send.51.3 on controller +400us for 2ms    kill ps2
 //
-// A hunt tries to pair each type with each disturbance. With -v, its line "windows:" gives the share of
-// these pairs that really happened, and --json lists them.
-//
 // # How windows are drawn
 //
 // Under the strategy Windows, the first 16 of every 128 seeds only count how often each type

@@ -70,8 +70,6 @@ type Totals struct {
 	PorcupineOps uint64 `json:",omitempty"`
 	// Overloaded counts the seeds in which a client was slow, but not stuck.
 	Overloaded uint64 `json:",omitempty"`
-	// Windows is nil unless some plan had windows.
-	Windows *WindowCoverage `json:",omitempty"`
 	// Drills has the rounds of each transition that has an end mark, by name.
 	Drills map[string]DrillTotal `json:",omitempty"`
 	// Checks has what each check judged, by name, in CountedSeeds of the seeds.
@@ -210,16 +208,16 @@ func (h Hunt) Plan(seed uint64) (faults.Plan, error) {
 	return r.plan, nil
 }
 
-func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
+func (h Hunt) draw(ctx context.Context, seed uint64) drawnPlan {
 	switch s := h.Strategy.(type) {
 	case nil:
-		return aimedPlan{plan: Swarm{}.Plan(h.Scenario, seed)}
+		return drawnPlan{plan: Swarm{}.Plan(h.Scenario, seed)}
 	case *Windows:
 		return s.aim(ctx, h.Scenario, seed)
 	case Correlated:
 		return s.draw(h.Scenario, seed)
 	}
-	return aimedPlan{plan: h.Strategy.Plan(h.Scenario, seed)}
+	return drawnPlan{plan: h.Strategy.Plan(h.Scenario, seed)}
 }
 
 // requiredMarks leaves out the marks that a fixed setting of the hunt turns off.
@@ -274,7 +272,6 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	if surveys && m.Why != sim.TooMany && m.Failure == nil {
 		windows.Observe(h.Scenario, seed, m.Protocol)
 	}
-	r.windows = drawn.coverage(m.Result)
 	return h.tearUnprotected(r, opt)
 }
 
@@ -322,7 +319,7 @@ func tallyOf(before *Totals) tally {
 	}
 	t := tally{Totals: *before, planned: setOf(before.Planned), struck: setOf(before.Struck)}
 	t.Marks, t.Checks, t.Demands = maps.Clone(before.Marks), maps.Clone(before.Checks), maps.Clone(before.Demands)
-	t.Failures, t.Windows, t.Drills = nil, mergeCoverage(nil, before.Windows), maps.Clone(before.Drills)
+	t.Failures, t.Drills = nil, maps.Clone(before.Drills)
 	for _, g := range before.Failures {
 		t.Failures = append(t.Failures, Group{g.Breach, slices.Clone(g.Seeds)})
 	}
@@ -354,7 +351,6 @@ func (t *tally) add(r *Row) {
 		}
 	}
 	t.planned |= r.planned
-	t.Windows = mergeCoverage(t.Windows, r.windows)
 	t.Hash = FoldHash(t.Hash, r.Hash)
 	if !r.Verdict.Green() {
 		t.addFailures(r.group, r.Seed)

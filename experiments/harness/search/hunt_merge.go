@@ -25,7 +25,6 @@ func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	t.Kills += second.Kills
 	t.PowerOffs += second.PowerOffs
 	t.Torn += second.Torn
-	t.Windows = mergeCoverage(t.Windows, second.Windows)
 	t.planned |= setOf(second.Planned)
 	t.struck |= setOf(second.Struck)
 	for mark, n := range second.Marks {

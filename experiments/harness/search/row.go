@@ -46,7 +46,6 @@ type Row struct {
 	marks   map[string]uint64
 	checks  map[string]CheckTotal
 	drills  map[string]DrillTotal
-	windows *WindowCoverage
 	gaps    pass.Gaps
 }
 

@@ -27,10 +27,16 @@ func (c Correlated) Plan(sc run.Scenario, seed uint64) faults.Plan {
 	return c.draw(sc, seed).plan
 }
 
-// draw returns the plan of a seed, with its drill and the space of its layout.
-func (c Correlated) draw(sc run.Scenario, seed uint64) aimedPlan {
+// drawnPlan is the plan of a seed, with the space of its layout.
+type drawnPlan struct {
+	plan  faults.Plan
+	space faults.Space
+	drill *faults.Drill // nil: it is no drill
+}
+
+func (c Correlated) draw(sc run.Scenario, seed uint64) drawnPlan {
 	if sc.FixedSteps != nil {
-		return aimedPlan{plan: sc.Plan(seed), space: sc.Space}
+		return drawnPlan{plan: sc.Plan(seed), space: sc.Space}
 	}
 	if sc.DrawVariant != nil {
 		if variant, isDrawn := sc.DrawVariant(seed, run.Overrides(c)); isDrawn {
@@ -41,7 +47,7 @@ func (c Correlated) draw(sc run.Scenario, seed uint64) aimedPlan {
 	tuner, overrides := tunerOf(sc), run.Overrides(c)
 	drill := drillOf(tuner.Space().Profile.Drills, seed)
 	if r := draw.New(seed, "strategy", "correlated"); drill == nil && r.Chance(1, 12) {
-		return aimedPlan{plan: tuner.Fit(PCT{}.Plan(sc, seed), overrides), space: tuner.Space()}
+		return drawnPlan{plan: tuner.Fit(PCT{}.Plan(sc, seed), overrides), space: tuner.Space()}
 	}
 
 	// A drill's settings may add nodes, and they exclude the variants that would change them.
@@ -65,7 +71,7 @@ func (c Correlated) draw(sc run.Scenario, seed uint64) aimedPlan {
 	if sc.AlwaysAimed {
 		p.Steps = append(sc.Aimed(seed), p.Steps...)
 	}
-	return aimedPlan{plan: p, space: space, drill: drill}
+	return drawnPlan{plan: p, space: space, drill: drill}
 }
 
 func tunerOf(sc run.Scenario) run.Tuner {

@@ -27,9 +27,8 @@ type windowAim struct {
 
 // windowSchedule assigns windows to the seeds of a block.
 type windowSchedule struct {
-	types        []*eventType // rarest first
-	disturbances []string
-	aims         [BlockSeeds][]windowAim
+	types []*eventType // rarest first
+	aims  [BlockSeeds][]windowAim
 }
 
 func typeName(e sim.ProtocolEvent) string { return faults.RoleName(e.Process) + " " + e.Mark }
@@ -38,7 +37,7 @@ func typeName(e sim.ProtocolEvent) string { return faults.RoleName(e.Process) + 
 // half of all, and up to ten others, of which a third are common. Each type rotates through
 // the disturbances, from a start that advances with the block's number.
 func newWindowSchedule(runs [][]sim.ProtocolEvent, disturbances []string, number uint64) *windowSchedule {
-	s := &windowSchedule{types: eventTypes(runs), disturbances: disturbances}
+	s := &windowSchedule{types: eventTypes(runs)}
 	n := len(s.types)
 	if n == 0 {
 		return s

@@ -136,28 +136,19 @@ func (w *Windows) scheduleOf(ctx context.Context, sc run.Scenario, seed uint64) 
 	return b.schedule
 }
 
-// aimedPlan is a plan with what is needed to tell which of its windows and rounds happened.
-type aimedPlan struct {
-	plan     faults.Plan
-	space    faults.Space
-	drill    *faults.Drill   // nil: it is no drill
-	schedule *windowSchedule // nil: the plan has no windows
-	windows  []faults.Window
-	evidence [][]int // as from faults.AddWindows
-}
-
 // aim draws the plan of a seed. If few survey runs had the first window's type, the plan
 // usually replays one of them up to that window, which a new run would seldom reach.
-func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) aimedPlan {
+func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) drawnPlan {
 	plain, r := w.draw(sc, seed), draw.New(seed, "strategy", "windows")
 	if positionOf(seed) < firstAimed || sc.FixedSteps != nil || plain.drill != nil || r.Chance(1, 6) {
 		return plain
 	}
-	a := aimedPlan{schedule: w.scheduleOf(ctx, sc, seed)}
-	if a.schedule == nil || len(a.schedule.types) == 0 {
+	schedule := w.scheduleOf(ctx, sc, seed)
+	if schedule == nil || len(schedule.types) == 0 {
 		return plain
 	}
-	aims, base := a.schedule.aims[positionOf(seed)], seed
+
+	aims, base := schedule.aims[positionOf(seed)], seed
 	run := -1
 	if runs := aims[0].typ.runs; len(runs) < surveySeeds/2 && r.Chance(3, 4) {
 		run = runs[r.N(uint64(len(runs)))]
@@ -166,9 +157,11 @@ func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) aimedPl
 			aims = aims[:1]
 		}
 	}
+
+	var windows []faults.Window
 	for _, aim := range aims {
 		if !aim.typ.precedes(aims[0].typ, run) {
-			a.windows = append(a.windows, aim.window(run))
+			windows = append(windows, aim.window(run))
 		}
 	}
 	drawn := plain
@@ -179,11 +172,10 @@ func (w *Windows) aim(ctx context.Context, sc run.Scenario, seed uint64) aimedPl
 	if p.Seed = seed; base != seed {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "seed.offset", Value: strconv.FormatUint(seed-base, 10)})
 	}
-	aimed, evidence := faults.AddWindows(w.withValues(sc, p), drawn.space, a.windows)
-	if base != seed && len(evidence[0]) == 0 { // only the first window is sure to happen, and without it the plan could repeat the survey's run
+	aimed, hasFirst := faults.AddWindows(w.withValues(sc, p), drawn.space, windows)
+	if base != seed && !hasFirst { // only the first window is sure to happen, and without it the plan could repeat the survey's run
 		return plain
 	}
 	p.Steps = aimed.Steps
-	a.plan, a.evidence = p, evidence
-	return a
+	return drawnPlan{plan: p}
 }

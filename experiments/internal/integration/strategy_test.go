@@ -2,6 +2,7 @@ package integration_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -157,6 +158,7 @@ func TestWindowsDependOnTheSeedAlone(t *testing.T) {
 	sc, err := experiments.Find("remote/register")
 	require.NoError(t, err)
 	values := []faults.KV{{Key: "ops", Value: "40"}, {Key: "think", Value: "1ms"}}
+	held := map[string]bool{} // the marks of messages and syncs at which a step begins
 	hunt := func(from, seeds uint64, jobs int) (*search.Totals, []uint64) {
 		var hashes []uint64
 		totals, err := search.Hunt{Scenario: sc.Harness(), From: from, Seeds: seeds, Jobs: jobs, Strategy: &search.Windows{Correlated: search.Correlated{Values: values}},
@@ -164,7 +166,15 @@ func TestWindowsDependOnTheSeedAlone(t *testing.T) {
 				p.Params = faults.WithValues(p.Params, values...)
 				return p, nil
 			},
-			Each: func(r *search.Row) error { hashes = append(hashes, r.Hash); return nil }}.Run(t.Context())
+			Each: func(r *search.Row) error {
+				hashes = append(hashes, r.Hash)
+				for _, step := range r.Ran().Steps {
+					if kind, _, _ := strings.Cut(step.Trigger.Mark, "."); kind == "send" || kind == "reply" || kind == "sync" {
+						held[step.Trigger.Mark] = true
+					}
+				}
+				return nil
+			}}.Run(t.Context())
 		require.NoError(t, err)
 		require.Empty(t, totals.Failures)
 		return totals, hashes
@@ -174,8 +184,5 @@ func TestWindowsDependOnTheSeedAlone(t *testing.T) {
 	second, later := hunt(29, 8, 2)
 	require.Equal(t, hashes[28:], later)
 	require.Equal(t, whole, search.Hunt{Scenario: sc.Harness()}.Merge(first, second, later))
-	tried, all := whole.Windows.Share()
-	require.Greater(t, tried, 8)
-	require.Less(t, tried, all)
-	require.Contains(t, whole.Windows.Disturbances, "restart log")
+	require.Greater(t, len(held), 8)
 }

@@ -107,7 +107,7 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 	f.addHuntFlags(c, 1000)
 	c.Flags().DurationVar(&f.limit, "for", 0, "start no seed after this much real time")
 	c.Flags().StringVar(&f.resume, "resume", "", "save progress in this file and continue from it")
-	c.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "print how much each check judged, the rounds of drills, and the coverage of windows")
+	c.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "print how much each check judged, and the rounds of each drill")
 	f.shard.Add(c)
 	f.coverage.add(c)
 	c.Flags().IntVar(&f.tries, "shrink", ShrinkTries, "maximum runs spent on shrinking a failing plan; 0: do not shrink")

@@ -43,11 +43,6 @@ func printTotals(
 		scenarioName(sc.Name), format.Plural(t.Seeds, "seed"), f.seed, word, simulated,
 		format.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), format.Plural(t.Torn, "torn page"),
 		operations, t.Hash)
-	if w := windowsJSON(t); w != nil && f.verbose {
-		fmt.Fprintf(a.Out, "windows: %d%% covered: %s of %s pairs (%s of message or sync, %s)\n",
-			100*w.Covered/w.Pairs, format.Count(w.Covered), format.Count(w.Pairs),
-			format.Plural(len(w.Types), "type"), format.Plural(len(w.Disturbances), "disturbance"))
-	}
 	for _, name := range sortedKeys(t.Drills) {
 		if d := t.Drills[name]; f.verbose {
 			fmt.Fprintf(a.Out, "drill: %s: %s in %s\n", name, format.Plural(d.Rounds, "round"), format.Plural(d.Seeds, "seed"))

@@ -164,7 +164,6 @@ type HuntJSON struct {
 	Failures    []groupJSON       `json:"failures"`
 	Porcupine   uint64            `json:"porcupine_ops"`
 	Overloaded  uint64            `json:"overloaded_seeds,omitempty"`
-	Windows     *WindowsJSON      `json:"windows,omitempty"`
 	Interrupted bool              `json:"interrupted,omitempty"`
 
 	Drills       map[string]search.DrillTotal `json:"drills,omitempty"`
@@ -189,8 +188,8 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *search.Totals, wall tim
 		Hash: fmt.Sprintf("%016x", t.Hash), Events: t.Events, VirtualNS: int64(t.Virtual), WallNS: int64(wall),
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
-		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Windows: windowsJSON(t),
-		Drills: t.Drills, Overloaded: t.Overloaded, Checks: t.Checks, CountedSeeds: t.CountedSeeds, Unexercised: append([]string{}, t.Unexercised()...),
+		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Drills: t.Drills,
+		Overloaded: t.Overloaded, Checks: t.Checks, CountedSeeds: t.CountedSeeds, Unexercised: append([]string{}, t.Unexercised()...),
 	}
 	for _, name := range sortedKeys(t.Demands) {
 		j.Demands = append(j.Demands, demandJSON{name, t.Demands[name].Result(), t.Demands[name]})
@@ -213,23 +212,3 @@ func names(kinds []faults.Kind) []string {
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
-
-// WindowsJSON says which pairs of a held message or sync and a disturbance a hunt has tried.
-type WindowsJSON struct {
-	Covered      int                 `json:"covered"`
-	Pairs        int                 `json:"pairs"`
-	Disturbances []string            `json:"disturbances"`
-	Types        map[string][]string `json:"types"` // the disturbances that happened while each was held
-}
-
-func windowsJSON(t *search.Totals) *WindowsJSON {
-	if t.Windows == nil {
-		return nil
-	}
-	j := &WindowsJSON{Disturbances: t.Windows.Disturbances, Types: map[string][]string{}}
-	for name, tried := range t.Windows.Tried {
-		j.Types[name] = append([]string{}, tried...)
-	}
-	j.Covered, j.Pairs = t.Windows.Share()
-	return j
-}
