@@ -24,6 +24,9 @@ type Drill struct {
 	End   string
 	// Settings make the transition possible, and quick. A plan gets one value of each, unless the user has set it.
 	Settings []Dim
+	// Cost is about how many restarts of a server one round costs to simulate, if that is several.
+	// A run gets fewer rounds in proportion, so that no drill takes the CPU from the others.
+	Cost uint64
 	// Once says that a run can have only one round, and should therefore be short.
 	Once bool
 }
@@ -41,6 +44,7 @@ const (
 )
 
 const (
+	minRounds     = 4
 	maxRounds     = 32
 	maxDrillSteps = 800 // the size of a plan from which no round is added
 	maxDrillTime  = 8 * maxFaultTime
@@ -67,6 +71,8 @@ type drillGenerator struct {
 	roundOps     uint64        // the operations between two triggers, in which the system gets warm again
 	timeLimit    time.Duration // ends the faults if the clients are stuck
 	disturbances []func()      // those that this plan uses
+
+	hasSlowPartners bool
 }
 
 // DrillPlan replaces the faults of a plan of Correlated with the rounds of a drill. The plan must already
@@ -85,7 +91,7 @@ func DrillPlan(p Plan, s Space, d Drill, fixed ...string) Plan {
 	}
 
 	// A plan with few kinds of disturbance reaches what the others would cut short, as a crash does a race.
-	g.disturbances = g.weighted(drillDisturbances)
+	g.disturbances, g.hasSlowPartners = g.weighted(drillDisturbances), g.Chance(1, 2)
 	if g.Chance(1, 2) {
 		g.disturbances = []func(){oneOf(base, g.disturbances...), oneOf(base, g.disturbances...)}
 	}
@@ -131,7 +137,7 @@ func (g *drillGenerator) drawPace(fixed []string) {
 	}
 
 	g.roundOps = clients + oneOf[uint64](g.generator, 6, 12, 12, 24) // a crash ends one operation of each client
-	g.rounds = min(max(budget/g.roundOps, 4), maxRounds)
+	g.rounds = max(min(budget/g.roundOps, maxRounds)/max(g.Cost, 1), minRounds)
 	if g.Once {
 		g.rounds, g.roundOps = 1, 2*g.roundOps
 	}
@@ -165,7 +171,14 @@ func (g *drillGenerator) addRound(round uint64, start Trigger, host string) {
 	partner := g.trigger(host)
 	length := g.length + g.window()
 
-	for range oneOf(g.generator, 0, 1, 1, 2, 2, 2, 3, 3) {
+	// A slow partner stops once the transition has begun, and then meets all that has happened at once.
+	count := oneOf(g.generator, 0, 1, 1, 2, 2, 2, 3, 3)
+	if g.hasSlowPartners && partner != host {
+		g.add(g.upTo(g.begins)+g.octave(10*time.Microsecond, g.latency/2), g.octave(2*g.latency, 24*g.latency), Pause{partner})
+		count /= 2
+	}
+
+	for range count {
 		g.subject = oneOf(g.generator, host, partner, partner, g.server())
 		switch marks := g.drawMarks(); {
 		case len(marks) > 0 && g.Chance(1, 2):
@@ -234,33 +247,46 @@ func (g *drillGenerator) anchorInRound(round uint64, mark string) {
 	}
 }
 
-// takeAway makes hosts unavailable. If they are cut off, they live on, and get each role back at a different time.
+// takeAway makes hosts unavailable: it crashes or pauses them, or cuts them off.
 func (g *generator) takeAway(length time.Duration, hosts []string) {
-	if g.Chance(1, 2) {
-		crashes := g.Chance(2, 3)
-		for _, h := range hosts {
-			if crashes {
-				g.restart(0, length, h)
-			} else {
-				g.add(0, length, Pause{h})
-			}
-		}
+	if g.Chance(3, 5) {
+		g.cutOffRoles(length, hosts)
 		return
 	}
 
-	// Several hosts take a few other servers with them, so that both sides may try to act.
-	inside := slices.Clone(hosts)
-	for _, h := range except(g.servers, hosts...) {
-		if len(hosts) > 1 && g.Chance(1, 5) {
-			inside = append(inside, h)
+	crashes := g.Chance(2, 3)
+	for _, h := range hosts {
+		if crashes {
+			g.restart(0, length, h)
+		} else {
+			g.add(0, length, Pause{h})
 		}
 	}
+}
+
+// cutOffRoles cuts hosts off from the other servers. They live on, and get each role back at a different time.
+func (g *generator) cutOffRoles(length time.Duration, hosts []string) {
+	// They often take other servers with them, so that both sides may try to act.
+	inside := slices.Clone(hosts)
 	for _, r := range g.roles {
-		if g.Chance(1, 4) {
+		if g.Chance(1, 2) {
+			inside = append(inside, except(g.companions(hosts, r), inside...)...)
+		}
+	}
+
+	// Either the cut is partial, or it is total and one role returns long before the others.
+	// The hosts then act on that role with their old view, which the others would have corrected.
+	isTotal, first, gap := g.Chance(1, 2), g.N(uint64(len(g.roles))), g.outage()+g.upTo(silenceTime)
+	for i, r := range g.roles {
+		links, healsAfter := g.links(inside, except(r.Hosts, inside...)), length+g.upTo(length/2)
+		if isTotal && uint64(i) != first {
+			healsAfter += gap
+		} else if !isTotal && g.Chance(1, 4) {
 			continue
 		}
-		healsAfter := length + g.upTo(length/2)
-		for _, e := range g.links(inside, except(r.Hosts, inside...)) {
+
+		for _, e := range links {
+			e.Both = e.Both || isTotal
 			g.add(0, healsAfter, Cut{e})
 		}
 	}
@@ -269,6 +295,18 @@ func (g *generator) takeAway(length time.Duration, hosts []string) {
 	if len(g.clients) > 0 && g.roleOf(hosts[0]).Leader {
 		g.add(g.upTo(length), time.Millisecond, Kill{oneOf(g, g.clients...)})
 	}
+}
+
+// companions draws members of a role that are cut off together with some hosts. A single
+// host takes those at the same place in their role's list, which tend to share its zone.
+func (g *generator) companions(hosts []string, r Role) []string {
+	if len(hosts) > 1 {
+		return slices.DeleteFunc(slices.Clone(r.Hosts), func(string) bool { return g.Chance(3, 5) })
+	}
+
+	own := g.roleOf(hosts[0]).Hosts
+	share := len(r.Hosts) / max(len(own), 2)
+	return r.Hosts[slices.Index(own, hosts[0])*share:][:share]
 }
 
 // delay draws for how long a disturbance holds something back: for a step of a transition, for all of it, or beyond a timeout.
@@ -291,8 +329,11 @@ func (g *generator) delayDiskCall() {
 	host, calling, delay := g.storageHost(), g.octave(time.Microsecond, g.latency), g.delay()
 	fault := oneOf(g, DiskFaults{CallDelay: delay}, DiskFaults{SyncDelay: delay})
 	if g.Chance(2, 3) {
-		call := oneOf(g, sim.MarkIOName, sim.MarkIOName, sim.MarkIORead, sim.MarkIOWrite)
-		g.anchor, calling, fault = OnMark(1+g.N(g.ops/2+1), call, host), 0, DiskFaults{CallDelay: delay}
+		call, most := oneOf(g, sim.MarkIORead, sim.MarkIOWrite), g.ops/2
+		if g.Chance(1, 2) {
+			call, most = sim.MarkIOName, g.ops/8 // a run has far fewer of those
+		}
+		g.anchor, calling, fault = OnMark(1+g.N(most+1), call, host), 0, DiskFaults{CallDelay: delay}
 	}
 
 	for _, disk := range g.disksOf(host) {

@@ -60,6 +60,20 @@ func TestDrillsFollowTheLeader(t *testing.T) {
 	}
 }
 
+func TestCostlyDrillsGetFewerRounds(t *testing.T) {
+	s := clusterSpace(3, 2)
+	operations := func(cost uint64) (total int64) {
+		for seed := range uint64(20) {
+			p := Plan{Scenario: s.Scenario, Seed: seed, Params: []KV{{"ops", "600"}, {"clients", "4"}}}
+			total += NewValues("", DrillPlan(p, s, Drill{Trigger: ByRestart, Cost: cost}).Params).Int("ops", 0, 0, 1<<30)
+		}
+		return total
+	}
+
+	require.Equal(t, operations(0), operations(1))
+	require.InDelta(t, 3, float64(operations(1))/float64(operations(3)), 0.5)
+}
+
 func TestDrillsKeepTheCallersLoad(t *testing.T) {
 	s := clusterSpace(3, 2)
 	load := []KV{{"ops", "5000"}, {"think", "1ms"}, {"clients", "4"}}

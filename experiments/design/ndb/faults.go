@@ -62,7 +62,7 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 			{Name: "node restart", Trigger: faults.ByRestart, Hosts: dataTargets,
 				Begins: faults.Timeout{Default: heartbeat}, End: "ndb.copy-done", Settings: survives},
 			{Name: "node failure", Trigger: faults.ByOutage, Hosts: dataTargets,
-				Begins: silence, End: "ndb.copy-done", Settings: survives},
+				Begins: silence, End: "ndb.copy-done", Cost: 2, Settings: survives},
 			{
 				Name: "new node group", Once: true, Hosts: numbered("d", 12), Begins: faults.Timeout{Setting: "ndb.add-group"},
 				Marks: []string{"ndb.view-accepted", "ndb.view-installed", "ndb.copy-done", "ndb.repartitioned"}, End: "ndb.repartitioned",

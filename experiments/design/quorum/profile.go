@@ -50,7 +50,7 @@ func storageDrills(fixed *quorums) []faults.Drill {
 		Settings: []faults.Dim{spares, faults.Vary("quorum.suspect", "20ms"), faults.Vary(schemeKey, "4/6", "4/6", "full+tail")},
 	}, {
 		Name: "rebuild", Trigger: faults.ByQuorumLoss, Hosts: members[:1], Begins: faults.Timeout{Setting: rebuildKey},
-		Marks: rebuildMarks, End: "rebuild.published",
+		Marks: rebuildMarks, End: "rebuild.published", Cost: 3,
 		Settings: []faults.Dim{spares, standard, faults.Vary(rebuildKey, "40ms"), faults.Vary("cluster.instances", "2", "3")},
 	}}
 	if fixed != nil {
