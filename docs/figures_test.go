@@ -56,7 +56,6 @@ func figureTemplates(t *testing.T) *template.Template {
 		"margin":  func(median, high float64) string { return fmt.Sprintf("%.0f%%", 100*(high/median-1)) },
 		"part":    validationPart,
 		"errors":  errorRange,
-		"idle":    idleSeconds,
 		"seconds": func(ms float64) float64 { return ms / 1000 },
 		"reached": func(o output, goal int) string {
 			text := o.JSON["goals"].([]any)[goal].(map[string]any)["reached"].(string)
@@ -295,15 +294,4 @@ func errorRange(o output, quantity string) (string, error) {
 	signed := func(percent float64) string { return fmt.Sprintf("%+d%%", int(math.Round(percent))) } // an int has no -0
 	ends := []string{signed(slices.Min(percents)), signed(slices.Max(percents))}
 	return strings.Join(slices.Compact(ends), " to "), nil
-}
-
-// idleSeconds returns for how long a study's time series shows no commits.
-func idleSeconds(series []any) (seconds float64) {
-	interval := 2 * series[0].(map[string]any)["time_s"].(float64) // a sample's time is its middle
-	for _, sample := range series {
-		if sample.(map[string]any)["txn_per_s"] == 0.0 {
-			seconds += interval
-		}
-	}
-	return seconds
 }

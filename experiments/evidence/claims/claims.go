@@ -51,6 +51,12 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	if sum := measured.Median + measured.Low + measured.High; measured.N == 0 || math.IsNaN(sum) || math.IsInf(sum, 0) {
 		return Result{Claim: c, Verdict: NotTestable, Reason: "The experiment produced no value for this claim."}
 	}
+
+	// An interval is symmetric, but only a change can be negative.
+	if c.Unit != compare.PercentChange && measured.Median >= 0 {
+		measured.Low = max(measured.Low, 0)
+	}
+
 	noEffect, relative := map[compare.ClaimUnit]float64{compare.Times: 1, compare.PercentChange: 0}[c.Unit]
 	effect, published := measured.Median-noEffect, c.Published-noEffect
 	relative = relative && published != 0

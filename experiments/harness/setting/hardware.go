@@ -40,7 +40,7 @@ func ReadHardware(v *Values) (h Hardware) {
 	h.readStatementCost(v)
 	cores, reserved := ReadCores(v.undeclared())
 	h.Millicores, h.reserved = int64(cores)*sim.WholeCore-reserved, reserved
-	h.RestartDelay = v.Config("restart.delay", "time after which a process that exited is restarted; 0: only once the faults have ended").
+	h.RestartDelay = v.Config("restart.delay", "time after which a process that exited is restarted; 0: only once the faults have ended; 20ms by default with a storage monitor").
 		In(Checked).Duration(0, 0, time.Hour)
 	h.StopCrashLoop = v.Config("restart.stop-loop", "end the run once a server has exited on 12 consecutive starts, after the faults").
 		In(Checked).Bool(false)
