@@ -115,8 +115,10 @@ func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine,
 func (x *Run) hook(server string, cfg *compute.Config, w *oracle.Writer) {
 	cfg.Troubled = x.RecordBackgroundError
 	cfg.Published = func(xid uint32, lsn db.Token) {
-		x.Observer.Published(*w, xid, lsn)
-		x.countCommit(server)
+		// An early commit was counted then. Its flush may be reported while a killed process unwinds, where no mark can be reached.
+		if early := x.Observer.Published(*w, xid, lsn); !early {
+			x.countCommit(server)
+		}
 	}
 	cfg.PublishedEarly = func(xid uint32, lsn db.Token) {
 		if !x.Settings.AsyncCommit && !x.Env.SetsAsyncCommit { // nobody asked for it, so the rules of synchronous commits apply

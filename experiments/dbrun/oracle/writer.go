@@ -61,13 +61,16 @@ func (o *Observer) Opening(eng *compute.Engine) {
 }
 
 // Published is called for each commit of w that is durable and that readers can see.
-func (o *Observer) Published(w Writer, xid uint32, lsn wal.LSN) {
+// It reports whether they could see it before it was durable.
+func (o *Observer) Published(w Writer, xid uint32, lsn wal.LSN) (early bool) {
+	_, early = o.shownEarly(lsn)
 	w.Published(xid, lsn)
 	if o.LossyFailover {
 		o.publishedUnreplicated(w, xid, lsn)
 	} else if !o.asyncLogOf(w).flushed(lsn) {
 		o.needs.committed(xid, lsn)
 	}
+	return early
 }
 
 // ReplicaWaited is called when replay of a record waits for a replica's reads.

@@ -97,3 +97,18 @@ func TestCallDelayHoldsOneCall(t *testing.T) {
 	require.Empty(t, r.Unfired)
 	require.EqualValues(t, 1, r.Struck["disk.slow"])
 }
+
+// Drills count commits to start their rounds. Counting the flush too once made a killed writer report one commit twice.
+func TestAsynchronousCommitIsCountedOnce(t *testing.T) {
+	const plan = `tornpage plan 1
+scenario  local/register  clients=2 ops=40 writes=100 think=5ms
+config    synchronous-commit=off
+seed      1
+after 20 db.commit for 1us  pause db
+after 50 db.commit for 1us  pause db
+`
+	m, err := experiments.Trace(planText(t, plan), run.Options{})
+	require.NoError(t, err)
+	require.Len(t, m.Unfired, 1)
+	require.Equal(t, checkers.Holds, m.Verdicts[0].Result)
+}
