@@ -43,7 +43,7 @@ func TestUntilNamesTheBootOfWALPositions(t *testing.T) {
 	// The restore and the final power cut each start another boot.
 	for boot, event := range map[string]uint64{"1": run.Events / 4, "3": run.Events} {
 		stdout, stderr, _ := call("replay", plan, "--until", strconv.FormatUint(event, 10))
-		require.Contains(t, stdout, "WAL positions in the writer's boot "+boot+":", stderr)
+		require.Contains(t, stdout, "WAL positions of the writer db in its boot "+boot+":", stderr)
 	}
 }
 

@@ -182,7 +182,7 @@ func (v *View) Show(now *moment.Moment, q Query) error {
 		if p.Name == "epoch" {
 			value = fmt.Sprint(uint64(p.LSN))
 			// Until a restarted writer has opened, these are the positions of its previous boot.
-			label += fmt.Sprintf(" in the writer's boot %d", p.Boot)
+			label += fmt.Sprintf(" of the writer %s in its boot %d", p.Host, p.Boot)
 		}
 		places = append(places, fmt.Sprintf("%s %s", p.Name, value))
 	}

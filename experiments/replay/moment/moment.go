@@ -26,6 +26,7 @@ type Position struct {
 	Name  string   `json:"name"` // append, durable, visible, evict, redo; epoch is a number
 	LSN   page.LSN `json:"lsn,string"`
 	Event uint64   `json:"event"` // at which it got there
+	Host  string   `json:"host"`
 	Boot  uint64   `json:"boot"`
 }
 
@@ -38,7 +39,7 @@ func (m *Moment) Positions() []Position {
 		} else if o.Name == "epoch" { // a writer has opened: those of earlier boots say nothing now
 			clear(newest)
 		}
-		newest[o.Name] = Position{o.Name, o.LSN, uint64(o.Event), o.Boot}
+		newest[o.Name] = Position{o.Name, o.LSN, uint64(o.Event), o.Host, o.Boot}
 	}
 	return slices.SortedFunc(maps.Values(newest), func(a, b Position) int { return cmp.Compare(a.Name, b.Name) })
 }
