@@ -89,14 +89,20 @@ func readPages(t *testing.T) map[string]string {
 }
 
 // readTree returns the files of the module that have one of the suffixes, by their paths from its root.
+// It leaves out test data.
 func readTree(t *testing.T, suffixes ...string) map[string]string {
+	return readTreeExcept(t, []string{".git", "out", "testdata"}, suffixes...)
+}
+
+// readTreeExcept is like readTree, but leaves out the folders that have one of the skipped names.
+func readTreeExcept(t *testing.T, skipped []string, suffixes ...string) map[string]string {
 	files := map[string]string{}
 	root := os.DirFS("..")
 	require.NoError(t, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if entry.IsDir() && slices.Contains([]string{".git", "out", "testdata"}, entry.Name()) {
+		if entry.IsDir() && slices.Contains(skipped, entry.Name()) {
 			return fs.SkipDir
 		}
 		if !slices.Contains(suffixes, filepath.Ext(name)) {
@@ -137,20 +143,19 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestLength keeps the manual short. To make room, leave a topic out.
+// TestLength limits the words of all Markdown except the generated pages and the labs.
+// To make room, leave a topic out.
 func TestLength(t *testing.T) {
-	generated := []string{"claims.md", "cli.md", "settings.md"}
-	words := map[string]int{} // by folder
-	pages := readPages(t)
-	for name, text := range pages {
-		if !slices.Contains(generated, filepath.Base(name)) {
-			words[filepath.ToSlash(filepath.Dir(name))] += len(strings.Fields(text))
+	uncounted := regexp.MustCompile(`^docs/(claims|cli|settings)\.md$|/labs/`)
+	words := 0
+	for name, text := range readTreeExcept(t, []string{".git", "out"}, ".md") {
+		if !uncounted.MatchString(filepath.ToSlash(name)) {
+			words += len(strings.Fields(text))
 		}
 	}
 
-	assert.LessOrEqual(t, len(strings.Fields(pages["README.md"])), 900, "the README")
-	assert.LessOrEqual(t, words["docs"], 18_000, "the first part")
-	assert.LessOrEqual(t, words["docs"]+words["docs/tools"], 26_000, "both parts")
+	assert.LessOrEqual(t, words, 51_600, "all Markdown")
+	assert.LessOrEqual(t, len(strings.Fields(readText(t, "../README.md"))), 900, "the README")
 }
 
 // TestNamedPages finds messages, comments and scripts that name a page which does not exist.
