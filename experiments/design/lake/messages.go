@@ -51,9 +51,9 @@ func (r *describer) describe(m scenario.Message) (d scenario.Description) {
 	case *lake.LeaseRequest:
 		d.State = map[string]string{"lease": fmt.Sprintf("on LSN %v, last requested at %v", q.LSN, m.At)}
 	case *lake.ReadWALRequest:
-		d.Positions = map[string]wal.LSN{"received": q.From}
+		d.Positions = positionOn(q.Timeline, "received", q.From)
 	case *lake.ReadShardWALRequest:
-		d.Positions = map[string]wal.LSN{"received": q.From}
+		d.Positions = positionOn(q.Timeline, "received", q.From)
 	}
 	return d
 }
@@ -72,8 +72,8 @@ func (r *describer) describeReply(frame lake.Frame, call lake.Call) (d scenario.
 	var copies []lake.CopyState
 	switch a := call.Reply.(type) {
 	case *lake.LSNReply:
-		if q, ok := call.Request.(*lake.AppendRequest); ok && q.Timeline == lake.Main {
-			d.Text, d.Positions = fmt.Sprintf("ack, flushed %v", a.LSN), map[string]wal.LSN{"flushed": a.LSN}
+		if q, ok := call.Request.(*lake.AppendRequest); ok {
+			d.Text, d.Positions = fmt.Sprintf("ack, flushed %v", a.LSN), positionOn(q.Timeline, "flushed", a.LSN)
 		}
 	case *lake.CopyState:
 		copies = append(copies, *a)
@@ -85,9 +85,17 @@ func (r *describer) describeReply(frame lake.Frame, call lake.Call) (d scenario.
 
 	if len(copies) > 0 && copies[0].Timeline == lake.Main {
 		d.State = r.consensusState(copies[0].Term, copies[0].Membership)
-		d.Positions = map[string]wal.LSN{"flushed": copies[0].FlushLSN}
+		d.Positions = positionOn(lake.Main, "flushed", copies[0].FlushLSN)
 	}
 	return d
+}
+
+// positionOn names a WAL position. A branch has its own, because it reuses the LSNs of its parent.
+func positionOn(timeline lake.TimelineID, name string, lsn wal.LSN) map[string]wal.LSN {
+	if timeline != lake.Main {
+		name = fmt.Sprintf("timeline %d %s", timeline, name)
+	}
+	return map[string]wal.LSN{name: lsn}
 }
 
 func (r *describer) consensusState(term uint64, m lake.Membership) map[string]string {

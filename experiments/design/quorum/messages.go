@@ -40,7 +40,7 @@ func (v *volume) describeMessage(sent scenario.Message) (d scenario.Description)
 	switch m.Kind {
 	case wire.Ack, wire.Ask, wire.State:
 		d.Positions, d.State["epoch"] = map[string]wal.LSN{group + " complete": m.SCL}, fmt.Sprint(m.Epoch)
-	case wire.TakeOver, wire.Append:
+	case wire.Append: // the epoch of a takeover is only a proposal
 		d.State["epoch"] = fmt.Sprint(m.Epoch)
 	case wire.Install:
 		d.State[group+" members"], d.State["epoch"] = members, fmt.Sprint(m.Epoch)

@@ -160,6 +160,13 @@ func TestMessagesAndProtocolStateAreReadable(t *testing.T) {
 	}
 }
 
+func TestBranchHasItsOwnPositions(t *testing.T) {
+	r := recordPlan(t, "scenario lake/register clients=2 think=20ms\nconfig lake.branch=150ms\nseed 1\nat 500ms quiet\n")
+	text := fmt.Sprint(r.Events)
+	assert.True(t, strings.Contains(text, "timeline 1 flushed"))
+	assert.True(t, strings.Contains(text, "timeline 1 received"))
+}
+
 func TestDesignDescribesItsOwnMessages(t *testing.T) {
 	calls := 0
 	design := local.Design()

@@ -241,7 +241,7 @@ func (v *View) showPage(j *pageJSON) {
 // showRecords shows the log around a position, and its end on disk.
 func (v *View) showRecords(now *moment.Moment, j *MomentJSON) {
 	table := v.newTable() // it counts colour codes as text, so every state needs one
-	fmt.Fprintf(table, "end LSN\tevent\t%s\trecord\n", v.Paint(plain, "state"))
+	fmt.Fprintf(table, "end LSN\tevent\t%s\trecord\n", v.Paint(plain, "as the writer knows it"))
 	for _, r := range j.Records {
 		state := v.Paint(yellow, "not durable")
 		switch {

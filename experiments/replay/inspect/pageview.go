@@ -91,7 +91,9 @@ func readable(id page.ID, p *page.Page) bool {
 	if page.Verify(id, p, false) != nil {
 		return false
 	}
-	if p.Special() < page.Size {
+
+	const lastInternalRel = 3 // the volume's map and its owner's name have a special area too
+	if p.Special() < page.Size && id.Rel > lastInternalRel {
 		return page.ValidateIndex(id, p) == nil
 	}
 	return page.ValidateItems(id, p) == nil

@@ -45,3 +45,10 @@ func TestDamagedPagesAreShown(t *testing.T) {
 		require.Len(t, moment.Sectors(id, &sound, &p), page.Size/512)
 	})
 }
+
+func TestOwnerPageIsNoDamagedIndex(t *testing.T) {
+	var owner page.Page
+	owner.Init(8)
+	require.NotContains(t, inspect.PageLines(page.ID{Rel: 3}, &owner, false)[0], "INVALID")
+	require.Contains(t, inspect.PageLines(page.ID{Rel: 16384, Block: 1}, &owner, false)[0], "INVALID")
+}
