@@ -166,14 +166,16 @@ func (w *Writer) stream(s *slot, l *link, log *local.Log, from wal.LSN) {
 			continue
 		}
 		n, err := log.Read(b[:min(len(b), int(end-from))], from)
+		if s.link != l { // the slot now counts bytes and holds WAL for a newer connection
+			return
+		}
 		if err != nil {
 			w.unread(s, l, err)
 			return
 		}
-		if s.link == l {
-			s.send(l, &message{kind: msgLog, at: from, end: end, body: b[:n]})
-			from += wal.LSN(n)
-		}
+
+		s.send(l, &message{kind: msgLog, at: from, end: end, body: b[:n]})
+		from += wal.LSN(n)
 	}
 }
 
