@@ -116,7 +116,10 @@ func (h *hunt) explains(m *run.Traced) bool {
 	}
 
 	// A design that promises no durability may refuse a torn page. Runs accept its lost commits, but still fail for that.
-	return !h.target.Has(scenario.DurableAfterCrash) && m.Torn > 0 && m.Worst().Check == "progress"
+	// Without images, vacuum or the audit may be the first to meet that page.
+	check := m.Worst().Check
+	isRefusal := check == "progress" || check == "integrity" && m.LacksImages
+	return !h.target.Has(scenario.DurableAfterCrash) && m.Torn > 0 && isRefusal
 }
 
 // record adds what one run shows about a cell.
