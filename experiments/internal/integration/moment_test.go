@@ -162,9 +162,9 @@ func TestMessagesAndProtocolStateAreReadable(t *testing.T) {
 
 func TestBranchHasItsOwnPositions(t *testing.T) {
 	r := recordPlan(t, "scenario lake/register clients=2 think=20ms\nconfig lake.branch=150ms\nseed 1\nat 500ms quiet\n")
-	text := fmt.Sprint(r.Events)
-	assert.True(t, strings.Contains(text, "timeline 1 flushed"))
-	assert.True(t, strings.Contains(text, "timeline 1 received"))
+	for _, name := range []string{"timeline 1 flushed", "timeline 1 received"} {
+		assert.True(t, slices.ContainsFunc(r.Events, func(e narrative.Event) bool { return e.Message.Positions[name] != 0 }), name)
+	}
 }
 
 func TestDesignDescribesItsOwnMessages(t *testing.T) {
