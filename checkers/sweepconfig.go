@@ -175,7 +175,8 @@ func (s *sweep) do(c *config, i int32) {
 
 // settle lets everything take effect that can come first in any order.
 func (s *sweep) settle(c *config) {
-	for n := 0; n < len(c.todo); n++ {
+	// Thousands of operations can be called between two answers, so the bound applies here too.
+	for n := 0; n < len(c.todo) && s.steps >= 0; n++ {
 		i := c.todo[n]
 		if !s.can(c, i) {
 			continue
