@@ -54,7 +54,7 @@ func readSettings(v *scenario.Values) (s settings) {
 	}
 	c.Transfers = int(v.Config("lake.transfers", "files that a shard or safekeeper uploads or downloads at a time; by default 4 on real processes").Draw("16", "2").Runtime().Int(16, 1, 256))
 	s.moveEvery = v.Config("lake.move", "pause between an operator's moves of shards and safekeepers; 0: none").Draw("0s", "100ms", "30ms").Runtime().Duration(0, 0, day)
-	s.branchEvery = v.Config("lake.branch", "longest pause between branch operations and reads in the past; 0: none").
+	s.branchEvery = v.Config("lake.branch", "longest pause between branch operations and reads in the past, which end with the faults; 0: none").
 		In(scenario.Checked).Draw("150ms", "0s", "50ms").Duration(0, 0, day)
 	readCompute(v, c)
 	readLayers(v, c)

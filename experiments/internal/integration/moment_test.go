@@ -161,7 +161,7 @@ func TestMessagesAndProtocolStateAreReadable(t *testing.T) {
 }
 
 func TestBranchHasItsOwnPositions(t *testing.T) {
-	r := recordPlan(t, "scenario lake/register clients=2 think=20ms\nconfig lake.branch=150ms\nseed 1\nat 500ms quiet\n")
+	r := recordPlan(t, "scenario lake/register clients=2 think=20ms\nconfig lake.branch=20ms\nseed 2\nat 100ms for 400ms link controller -> db delay=1ms\n")
 	for _, name := range []string{"timeline 1 flushed", "timeline 1 received"} {
 		assert.True(t, slices.ContainsFunc(r.Events, func(e narrative.Event) bool { return e.Message.Positions[name] != 0 }), name)
 	}
