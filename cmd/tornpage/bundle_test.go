@@ -223,7 +223,7 @@ func TestUntil(t *testing.T) {
 	require.Equal(t, app.ExitClean, code, stderr)
 	require.Contains(t, stdout, "active faults: disk db-m/wal lost-sync=100%\n")
 	require.Contains(t, stdout, "rel 16384 block 0, as it was in memory after its last WAL-logged change")
-	require.Contains(t, stdout, "durable  Heap/")
+	require.Regexp(t, "durable +Heap/", stdout)
 	require.Contains(t, stdout, "\ndb-m/data/control ")
 	require.Contains(t, stderr, "dlv debug ./cmd/tornpage -- replay lost.bundle --break "+at)
 	stdout, _, _ = call("replay", "lost.bundle", "--until", at, "--json", "--files")
