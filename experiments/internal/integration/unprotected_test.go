@@ -41,7 +41,7 @@ func huntWith(t *testing.T, scenario, settings string, seeds uint64) search.Hunt
 func TestHuntsTearUnprotectedPages(t *testing.T) {
 	cases := []struct{ scenario, settings string }{
 		{"local/register", "fpw=off disk.sector=8KiB"},
-		{"mirrored/register", "fpw=off"},
+		{"mirrored/register", "fpw=off mirrored.failover=off"},
 		{"streaming/register", "protection=copy-on-write standby.protection=none"},
 		{"local/register", "fpw=off disk.atomic=16KiB encryption=on"},
 		{"lazy/register", "fpw=off"},
@@ -56,6 +56,20 @@ func TestHuntsTearUnprotectedPages(t *testing.T) {
 			require.Less(t, totals.Events/totals.Seeds, uint64(150_000))
 		})
 	}
+}
+
+// With monitors, clean runs have several times as many events, so this bounds each run and not their mean.
+func TestHuntsTearUnprotectedPagesOfAFailover(t *testing.T) {
+	testtier.FullOnly(t)
+	hunt := huntWith(t, "mirrored/register", "fpw=off", 4)
+	hunt.Each = func(row *search.Row) error {
+		require.Less(t, row.Events, uint64(1_000_000), "seed %d", row.Seed)
+		return nil
+	}
+
+	totals, err := hunt.Run(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, checkers.Broken, totals.Worst())
 }
 
 // A seed's own faults need not meet an unprotected write, so the hunt adds crashes that do, and can name that plan again.
