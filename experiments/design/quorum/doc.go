@@ -43,7 +43,7 @@
 //     new members are filled before they are published.
 //   - segments: A storage node refuses older writers, acknowledges only what it has synced,
 //     drops no WAL that is still needed, and does not vote without WAL that it has
-//     acknowledged.
+//     acknowledged. When it has copied a peer's pages, it has all of them, and none that was truncated.
 //   - copies: At the end, every storage node has every page as it was written.
 //   - backup: The backup gets only durable WAL, without gaps, and loses nothing that its
 //     window or a pin needs.

@@ -164,6 +164,9 @@ func (n *nodeChecker) decodeState(m *wire.Message) segmentState {
 
 func (n *nodeChecker) stateSynced(group uint32, state segmentState, f *watch.File) {
 	s, v := n.segment(group), n.c.volume
+	if state.hasPages && !s.state.hasPages {
+		n.checkCopy(group, state.pagesAt)
+	}
 	s.state, s.stateFile = state, f
 	v.group(group).installed[state.epoch] |= 1 << n.number
 	for known := uint32(0); group == 0 && known < state.groups; known++ {
