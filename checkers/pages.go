@@ -250,9 +250,7 @@ func (o *Oracle) Peek(id page.ID) *page.Page {
 
 // Pages lists the pages that were ever recorded, sorted.
 func (o *Oracle) Pages() []page.ID {
-	return slices.SortedFunc(maps.Keys(o.pages), func(a, b page.ID) int {
-		return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block))
-	})
+	return slices.SortedFunc(maps.Keys(o.pages), page.ID.Compare)
 }
 
 // Bytes returns the bytes of page content allocated since the beginning.

@@ -19,12 +19,7 @@ func (p *Pool) Dirty(buf []page.ID) []page.ID {
 			buf = append(buf, f.id)
 		}
 	}
-	slices.SortFunc(buf[from:], func(a, b page.ID) int {
-		if a.Less(b) {
-			return -1
-		}
-		return 1 // rule B1: no two are equal
-	})
+	slices.SortFunc(buf[from:], page.ID.Compare)
 	return buf
 }
 

@@ -126,10 +126,5 @@ func dropTruncated[V any](pages map[page.ID]V, rel page.Rel, blocks uint32) {
 }
 
 func sortedIDs[V any](pages map[page.ID]V) []page.ID {
-	return slices.SortedFunc(maps.Keys(pages), func(a, b page.ID) int {
-		if a.Less(b) {
-			return -1
-		}
-		return 1 // keys are distinct
-	})
+	return slices.SortedFunc(maps.Keys(pages), page.ID.Compare)
 }

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"cmp"
 	"slices"
 
 	"tornpage/engine/host"
@@ -35,9 +34,7 @@ func (w *writeback) add(id page.ID) {
 
 // start asks for the pending pages, with one call for each run of adjacent blocks.
 func (w *writeback) start() {
-	slices.SortFunc(w.pending, func(a, b page.ID) int {
-		return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block))
-	})
+	slices.SortFunc(w.pending, page.ID.Compare)
 	for rest := slices.Compact(w.pending); len(rest) > 0; {
 		first := rest[0]
 		blocks := 1

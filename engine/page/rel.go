@@ -1,6 +1,9 @@
 package page
 
-import "strconv"
+import (
+	"cmp"
+	"strconv"
+)
 
 // Rel names one fork of a relation: the relation's file number, with the top
 // bit set for its visibility map. File numbers are below 1<<31.
@@ -45,7 +48,10 @@ func (id ID) String() string {
 	return "rel " + id.Rel.String() + " block " + strconv.FormatUint(uint64(id.Block), 10)
 }
 
-// Less orders pages by relation, then block; visibility maps come last.
-func (id ID) Less(o ID) bool {
-	return id.Rel < o.Rel || id.Rel == o.Rel && id.Block < o.Block
+// Compare orders pages by relation, then block; visibility maps come last.
+func (id ID) Compare(o ID) int {
+	return cmp.Or(cmp.Compare(id.Rel, o.Rel), cmp.Compare(id.Block, o.Block))
 }
+
+// Less reports whether id comes before o in the order of Compare.
+func (id ID) Less(o ID) bool { return id.Compare(o) < 0 }

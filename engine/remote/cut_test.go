@@ -1,7 +1,6 @@
 package remote_test
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -219,9 +218,7 @@ func (c *cutter) check(at wal.LSN) {
 	if err != nil || n != c.blocks[i] {
 		panic(fmt.Sprintf("size at %v is %d (%v), want %d", at, n, err, c.blocks[i]))
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(c.was), func(a, b page.ID) int {
-		return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block))
-	}) {
+	for _, id := range slices.SortedFunc(maps.Keys(c.was), page.ID.Compare) {
 		all := c.was[id]
 		want := (*pageAt)(nil)
 		for j := range all {

@@ -1,7 +1,6 @@
 package computetest
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -126,9 +125,8 @@ func checkPages(m *wal.MTR, e entry, prevCRC uint32) {
 	for _, ref := range rec.Pages(nil) {
 		changed = append(changed, ref.ID)
 	}
-	order := func(a, b page.ID) int { return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block)) }
-	slices.SortFunc(touched, order)
-	slices.SortFunc(changed, order)
+	slices.SortFunc(touched, page.ID.Compare)
+	slices.SortFunc(changed, page.ID.Compare)
 	if !slices.Equal(touched, changed) {
 		invariant.Broken("W7", "%v touches %v and changes %v", &rec, touched, changed)
 	}

@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -20,8 +19,7 @@ func (n *nodeChecker) checkCopy(group uint32, at wal.LSN) {
 	n.finishRename()
 
 	changedAt := n.c.volume.group(group).changesByPage(at)
-	inOrder := func(a, b page.ID) int { return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block)) }
-	for _, id := range slices.SortedFunc(maps.Keys(changedAt), inOrder) {
+	for _, id := range slices.SortedFunc(maps.Keys(changedAt), page.ID.Compare) {
 		slot, exists := n.directory[blocks.Key{Group: group, Page: id}]
 		switch want := changedAt[id]; {
 		case want > at: // the segment may have applied that change since

@@ -28,7 +28,7 @@ func (s *storageChecker) checkBaseBackup(redo wal.LSN) {
 	}
 
 	oracle := s.env.Oracle
-	for _, id := range slices.Concat(oracle.Pages(), slices.SortedFunc(maps.Keys(s.copied), comparePages)) {
+	for _, id := range slices.Concat(oracle.Pages(), slices.SortedFunc(maps.Keys(s.copied), page.ID.Compare)) {
 		if oracle.Latest(id) > redo {
 			continue
 		}

@@ -1,7 +1,6 @@
 package diskcheck
 
 import (
-	"cmp"
 	"slices"
 
 	"tornpage/engine/host"
@@ -60,16 +59,12 @@ func (s *storageChecker) checkCheckpoint(redo wal.LSN) {
 		return
 	}
 
-	id := slices.MinFunc(missed, comparePages)
+	id := slices.MinFunc(missed, page.ID.Compare)
 	first, state := s.changes[id][0], "not written"
 	if lsn, written := s.writtenLSN[id]; written && lsn >= first.end {
 		state = "written but not synced"
 	}
 	s.checkpoints.Fail("a checkpoint of %s moved the redo point to %v, but the change of %v at %v was %s", s.server, redo, id, first.end, state)
-}
-
-func comparePages(a, b page.ID) int {
-	return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block))
 }
 
 // requireControl fails if the server builds on a control file that a power failure could still take away.

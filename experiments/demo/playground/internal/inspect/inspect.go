@@ -2,7 +2,6 @@
 package inspect
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -65,9 +64,7 @@ func Inspect(h *pagehistory.History, selected Selection) *Inspection {
 	in := newInspector(h)
 	out := &Inspection{Storing: in.storing}
 	copies := slices.DeleteFunc(slices.Clone(h.Copies), func(c *pagehistory.Copy) bool { return c.Machine != selected.Machine })
-	slices.SortFunc(copies, func(a, b *pagehistory.Copy) int {
-		return cmp.Or(cmp.Compare(a.ID.Rel, b.ID.Rel), cmp.Compare(a.ID.Block, b.ID.Block))
-	})
+	slices.SortFunc(copies, func(a, b *pagehistory.Copy) int { return a.ID.Compare(b.ID) })
 
 	for _, c := range copies {
 		f, entry := in.follower(c), Entry{Key: recording.PageKey(c.ID), Name: in.catalog.name(h, c.ID)}
