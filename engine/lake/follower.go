@@ -73,6 +73,10 @@ func (f *Follower) start() (none proto.BasebackupReply, err error) {
 	return f.basebackup(max(f.held, proto.FirstLSN+1), latest)
 }
 
+// Connect takes the place of Start for a follower that only calls ReadPage and Size.
+// It takes no lease, so a read fails with ErrTooOld once GC has passed its LSN.
+func (f *Follower) Connect() error { return f.connect() }
+
 func (f *Follower) renewLease() (wal.LSN, error) {
 	var reply proto.LSNReply
 	err := f.retry(host.WaitSleep, func() error {

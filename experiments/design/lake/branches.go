@@ -26,14 +26,20 @@ type brancher struct {
 	*deployment
 	timelines []*timeline // the main timeline first
 	created   int
+
+	comparedGenerations map[uint32]uint64 // by shard: the last owner whose content is checked
 }
 
 func newBrancher(d *deployment) *brancher {
-	return &brancher{deployment: d, timelines: []*timeline{{}}}
+	return &brancher{deployment: d, timelines: []*timeline{{}}, comparedGenerations: map[uint32]uint64{}}
 }
 
 // boot acts at random until the faults have ended.
 func (b *brancher) boot(m host.Machine) {
+	if m.Name() == branchHosts[0] {
+		m.Go("shard comparison", func() { b.compareMovedShards(m) })
+	}
+
 	admin, r := lake.NewAdmin(m, b.cfg), m.Rand("lake.branches", 0)
 	for b.branchEvery > 0 && !b.env.Quiet() {
 		t, branches := pick(&r, b.timelines), len(b.timelines)-1
@@ -64,7 +70,7 @@ func (b *brancher) boot(m host.Machine) {
 // pickLSN returns the newest LSN, a retained one, or any from the whole history.
 func (b *brancher) pickLSN(r *host.Rand, t *timeline) wal.LSN {
 	l := b.check.log(t.id)
-	first, newest := b.check.log(lake.Main).commits[0].lsn, max(l.commitLSN, t.start)
+	first, newest := b.check.log(lake.Main).commits[0].lsn, b.newestLSN(t)
 	oldest := min(newest, pick(r, []wal.LSN{newest, max(l.cutoff, t.start, first), first}))
 	return (oldest + wal.LSN(r.N(uint64(newest-oldest)+1))) &^ 7
 }

@@ -45,7 +45,7 @@
 //   - cluster-map: The controller publishes only stored maps, and changes safekeepers
 //     through a joint membership.
 //   - retention: No WAL, layer or archive segment is removed while a current owner, a lease,
-//     a branch or the GC horizon needs it.
+//     a branch or the GC horizon needs it. A shard's new owner has exactly the pages and sizes of the WAL.
 //   - branches, chains, wal-copies: Every read of a branch is right, replays fewer than 2K
 //     deltas, and all voting safekeepers catch up.
 package lake

@@ -48,7 +48,7 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 		"proposer.fenced", "safekeeper.skipped-ahead", "pageserver.image-built", "pageserver.read-waited",
 		"pageserver.downloaded", "pageserver.evicted", "pageserver.cache-bypassed", "pageserver.ingest-stalled",
 		"controller.branch-deleted", "lake.backpressure", "lake.suspended",
-		"lake.prewarmed", "fpw.changed", "replica.applied")
+		"lake.prewarmed", shardComparedMark, "fpw.changed", "replica.applied")
 	if !uses.Has(scenario.Tables) {
 		f.RequiredMarks = append(f.RequiredMarks, "safekeeper.truncated")
 	}
