@@ -41,6 +41,7 @@ const (
 	ByOutage                         // a host is down, paused or cut off until the design has acted
 	ByQuorumLoss                     // the same, for so many of the host's role that the rest is no write quorum
 	BySwitchover                     // an operator moves the leader's role to another host
+	ByShutdown                       // an operator shuts a host down cleanly, and a supervisor starts it again
 )
 
 const (
@@ -218,6 +219,8 @@ func (g *drillGenerator) trigger(host string) (partner string) {
 		if g.space.Profile.Switchovers && role.Leader && slices.Contains(role.Hosts, partner) {
 			g.add(0, 0, Switchover{partner})
 		}
+	case ByShutdown:
+		g.add(0, 0, Operator{ShutdownAction, host})
 	}
 	return partner
 }

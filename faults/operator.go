@@ -9,8 +9,11 @@ import (
 // The scenario defines the names. It is not a fault, so every budget allows it.
 type Operator struct{ Name, Host string }
 
+// ShutdownAction is the operator action that shuts a writer of the built-in engine down cleanly.
+const ShutdownAction = "shutdown"
+
 // ErrNoOperator refuses an Operator step in a scenario that defines no operator actions.
-var ErrNoOperator = errors.New("only scenarios of package plaingo have operator actions")
+var ErrNoOperator = errors.New("this scenario has no operator actions")
 
 var operatorDescriptor = &descriptor[Operator]{
 	verb:   "operator",

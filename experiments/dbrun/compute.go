@@ -97,12 +97,15 @@ func (x *Run) wrap(m host.Machine, st engine.Storage) engine.Storage {
 	for _, wrap := range x.Env.StorageWrappers {
 		st = &wrapped{wrap(x.Env, m, st), inner{st}}
 	}
-	return st
+	return x.withShutdown(m, st)
 }
 
 func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine, st engine.Storage) {
 	x.Observer.EngineOpened(w, eng)
 	x.watchLeaks(m.Name(), eng.InUse)
+	if s, ok := st.(*drainingStorage); ok {
+		m.Go("shutdown", func() { s.shutDown(eng) })
+	}
 
 	// An old snapshot on the writer holds back cleanup, which a replica's old snapshots then never meet.
 	if r := m.Rand("rereader.writer", 0); x.Topology.Endpoints.Replica == "" || r.Chance(1, 3) {
@@ -183,10 +186,13 @@ func (x *Run) CheckPage(id page.ID, at wal.LSN, p *page.Page) {
 	}
 }
 
-// toggleImages switches full-page writes off and on again, for ever.
+// toggleImages switches full-page writes off and on again, until a shutdown.
 func (x *Run) toggleImages(m host.Machine, st imageSwitch) {
 	for on := x.Settings.Local.FullPageWrites; ; {
 		m.Sleep(x.Settings.Toggle)
+		if x.isShuttingDown(m.Name()) {
+			return
+		}
 		on = !on
 		st.SetFullPageWrites(on)
 	}

@@ -89,6 +89,8 @@ type Run struct {
 	Replicas map[string]*TrackedFollower  // by process
 	Sessions map[string]*activity.Backend // by process, after TrackSessions
 
+	draining map[string]*drainingStorage // by process: of its last boot as a writer
+
 	cancels      []int64 // the events at which waits for a standby were cancelled
 	mostApplied  wal.LSN // by any boot of any replica
 	replay       replayResults
@@ -116,6 +118,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	}
 
 	x := &Run{Run: run.New(p, v, opt.Options), Spec: s, Settings: set, Window: scenario.ReadWindow(v), loadInterval: opt.Load}
+	x.draining = map[string]*drainingStorage{}
 	x.Demanded = scenario.ReadDemand(v)
 	if set.AsyncCommit && s.hasKeyedHistory() && !v.Given("wal.writer-delay") {
 		// By default storage flushes at once, and a crash would then rarely find a commit to lose. Plans
@@ -173,6 +176,9 @@ func (x *Run) Build() (err error) {
 	if err := x.checkDemand(); err != nil {
 		return err
 	}
+	if err := x.Plan.CheckOperators(x.checkOperator); err != nil {
+		return scenario.InputError{Err: err}
+	}
 	x.Observer.LossyFailover, x.Observer.ExcuseLoss = x.Env.LossyFailover, x.Env.ExcuseLoss
 	x.Observer.VisibleOnWake = x.Env.LikePostgres
 
@@ -198,7 +204,7 @@ func (x *Run) Build() (err error) {
 		OnFork:     func() { x.Env.Forked = x.Forked },
 		Err:        func() error { return x.Env.Refusal },
 		Leader:     scenario.WriterName, Instances: x.Topology.Instances, Switchover: x.Topology.Switchover,
-		WorkloadEnded: x.Topology.WorkloadEnded, Narrative: x.narrativeSystem(),
+		Operate: x.requestShutdown, WorkloadEnded: x.Topology.WorkloadEnded, Narrative: x.narrativeSystem(),
 	}
 	if t := &x.Topology; x.Env.Mode == scenario.Checked && len(t.Instances) == 0 && t.Endpoints.Replica == "" && x.Settings.Local.Observe != nil {
 		x.System.IsSoleServer = func(process string) bool { return process == scenario.WriterName }

@@ -19,6 +19,10 @@ func storageProfile() faults.Profile {
 				Marks:    []string{"checkpoint.begun", "checkpoint.pages-written", "checkpoint.logged", "control.written", "checkpoint.done"},
 				Settings: []faults.Dim{faults.Vary("checkpoint.records", "10", "20", "40"), faults.Vary("wal.segment", "16KiB", "32KiB")},
 			},
+			{
+				Name: "clean shutdown", Trigger: faults.ByShutdown, End: scenario.ShutdownMark,
+				Marks: []string{scenario.ShutdownBegunMark, "checkpoint.pages-written", "checkpoint.logged", "control.written", scenario.ShutdownMark},
+			},
 		},
 		Config: []faults.Dim{
 			faults.Vary("checkpoint.records", "10", "20", "2000"),

@@ -27,7 +27,9 @@ func (w switchingWorld) Apply(action faults.Action, active bool) {
 	case faults.Operator:
 		witness.Apply(a, active)
 		x.World.NoteFault(a.String())
-		x.System.Operate(a)
+		if !x.System.Operate(a) {
+			x.effects.latest.Hits = 0
+		}
 
 	case faults.Snapshot:
 		witness.Apply(a, active)

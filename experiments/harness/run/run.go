@@ -93,7 +93,7 @@ type System struct {
 	Switchover func(instance string)
 	// IsSoleServer reports whether every client needs a server, and nothing else can repair its data or replace it.
 	IsSoleServer func(process string) bool
-	Operate      func(faults.Operator)
+	Operate      func(faults.Operator) (accepted bool)
 	Cancel       func(faults.Cancel) (endedWait bool)
 
 	SetCallFaults func(faults.Call)

@@ -11,7 +11,7 @@ import (
 // Package plaingo implements it.
 type Extension interface {
 	// Operate begins an operator action and returns at once.
-	Operate(faults.Operator)
+	Operate(faults.Operator) (accepted bool)
 	// SetCallFaults receives the faults of a server's calls whenever they change.
 	SetCallFaults(faults.Call)
 	// UnmetDelays returns the indexes of the faults.StatementDelay steps that have held no goroutine.

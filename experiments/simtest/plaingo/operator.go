@@ -59,13 +59,14 @@ func (w *world) expectStep(step faults.Operator) error {
 
 // Operate implements userrun.Extension. A start does not wait for its turn, because
 // the action in progress may need that server.
-func (w *world) Operate(step faults.Operator) {
+func (w *world) Operate(step faults.Operator) (accepted bool) {
 	s := w.server(step.Host)
 	if step.Name != startAction {
 		w.pending = append(w.pending, step)
 	} else if s.boots == 0 {
 		s.stopped, s.late = false, false
 	}
+	return true
 }
 
 // Operator implements userrun.Extension. The process runs the plan's actions one at a time.
