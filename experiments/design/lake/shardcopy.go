@@ -12,10 +12,10 @@ import (
 
 const shardComparedMark = "lake.shard-compared"
 
-// compareMovedShards checks the content of each shard that has a new owner, until the faults end.
+// compareMovedShards checks the content of each shard that has a new owner, until the final audit.
 // The workload alone would read only those pages that drop out of its buffer pool.
 func (b *brancher) compareMovedShards(m host.Machine) {
-	for ; !b.env.Quiet(); m.Sleep(b.cfg.Timeout / 4) {
+	for ; !b.env.Quiet() || !b.env.ClientsDone(); m.Sleep(b.cfg.Timeout / 4) {
 		for shard := range uint32(b.cfg.Shards) {
 			generation := b.check.indexes[shard].generation
 			if b.comparedGenerations[shard] == 0 { // the first owner has inherited nothing

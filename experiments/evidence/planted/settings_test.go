@@ -124,6 +124,12 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			after 100 client.operation for 50ms kill db2`, "checkpoints broken.*in the base backup of db2"},
 		{"volume-copy-omits-last-block", `scenario mirrored/register
 			after 100 client.operation disk mir2-m/volume lose`, "zones broken.*mir2 has copied the volume"},
+		{"lake-truncated-size-not-stored", `scenario lake/register table=indexed clients=1 keys=8 ops=50 drain=24 writes=100 think=100ms
+			config heap.lines=2 lake.shards=1
+			after 1 vacuum.cut on db for 1ms kill ps1`, "retention broken.*after a shard's move.*a size that includes it"},
+		{"page-copy-keeps-truncated-pages", `scenario quorum/register table=indexed clients=1 keys=8 ops=25 drain=24 writes=100 think=10ms
+			config heap.lines=2 quorum.spares=0 quorum.past=1 quorum.dirty=1
+			after 20 client.operation for 200ms kill s1`, "segments broken.*s1 finished a copy.*which is truncated"},
 		{"replica-keeps-truncated-pages", `scenario streaming/register table=indexed drain=24 keys=8 ops=160
 			config heap.lines=2`, "pages broken.*in a replica's cache"},
 		{"replica-size-includes-emptied-extents", `scenario quorum/register table=indexed drain=24 keys=8 ops=160
