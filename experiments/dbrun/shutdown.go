@@ -104,10 +104,8 @@ func (s *drainingStorage) shutDown(eng *compute.Engine) {
 	s.phase = closing
 	if storage, ok := embedded.As[interface{ Close() }](s.Storage); ok && eng.Serving() {
 		storage.Close()
+		eng.Stop(errShutDown) // before a commit that waits for a standby fails it with another error
 	}
-
-	// This comes before the commits that still wait for a standby, which would fail the engine with their own error.
-	eng.Stop(errShutDown)
 	s.m.Mark(scenario.ShutdownMark)
 
 	s.m.Sleep(drainTime) // the storage's own tasks end

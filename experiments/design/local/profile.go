@@ -19,10 +19,6 @@ func storageProfile() faults.Profile {
 				Marks:    []string{"checkpoint.begun", "checkpoint.pages-written", "checkpoint.logged", "control.written", "checkpoint.done"},
 				Settings: []faults.Dim{faults.Vary("checkpoint.records", "10", "20", "40"), faults.Vary("wal.segment", "16KiB", "32KiB")},
 			},
-			{
-				Name: "clean shutdown", Trigger: faults.ByShutdown, End: scenario.ShutdownMark,
-				Marks: []string{scenario.ShutdownBegunMark, "checkpoint.pages-written", "checkpoint.logged", "control.written", scenario.ShutdownMark},
-			},
 		},
 		Config: []faults.Dim{
 			faults.Vary("checkpoint.records", "10", "20", "2000"),
@@ -41,10 +37,19 @@ func storageProfile() faults.Profile {
 	}
 }
 
+// ShutdownDrill shuts the writer down cleanly, so that it starts without recovery.
+func ShutdownDrill() faults.Drill {
+	return faults.Drill{
+		Name: "clean shutdown", Trigger: faults.ByShutdown, End: scenario.ShutdownMark,
+		Marks: []string{scenario.ShutdownBegunMark, "checkpoint.pages-written", "checkpoint.logged", "control.written", scenario.ShutdownMark},
+	}
+}
+
 // searchProfile describes the design to the correlated strategy.
 func searchProfile(uses scenario.Features) faults.Profile {
 	p := faults.Profile{
 		Roles:  []faults.Role{{Hosts: []string{"db"}, Leader: true}},
+		Drills: []faults.Drill{ShutdownDrill()},
 		Config: []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("pool.lasting", "on"), faults.Vary("wal.init-zero", "on")},
 	}
 	if !uses.Has(scenario.Tables) {

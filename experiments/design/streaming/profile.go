@@ -3,6 +3,7 @@ package streaming
 import (
 	"time"
 
+	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -26,7 +27,7 @@ func searchProfile() faults.Profile {
 			Marks: []string{"copy.begun", "standby.copy-sent", "copy.finished"}, End: "copy.finished",
 			Settings: []faults.Dim{faults.Vary("standby.sync", "off"), faults.Vary("wal.held", "16KiB"),
 				faults.Vary("wal.segment", "16KiB")},
-		}},
+		}, localdesign.ShutdownDrill()},
 		Config: []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("sched.stall", "2ms")},
 		Variants: []faults.Variant{{ // This window carries under 1 MB/s: clients need a long timeout.
 			Params: []faults.KV{{Key: "timeout", Value: "1500ms"}},

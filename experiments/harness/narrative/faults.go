@@ -40,7 +40,7 @@ func (s Step) isCure() bool {
 	return !s.IsFault() && faults.Describe(s.Action).Sentence == nil && !isSwitchover(s.Action)
 }
 
-// endOf returns when a step ceased to be active. A crash that the plan does not end lasts until its victims restart.
+// endOf returns when a step ceased to be active. A shutdown, or a crash that the plan does not end, lasts until its victims restart.
 func (r *Record) endOf(s Step) time.Duration {
 	switch {
 	case s.EndEvent != 0:
@@ -53,6 +53,12 @@ func (r *Record) endOf(s Step) time.Duration {
 			}
 		}
 		return end
+	case isShutdown(s.Action):
+		for _, o := range r.outages() {
+			if o.Process == s.Lane() && o.from >= s.From {
+				return o.to
+			}
+		}
 	case s.IsFault() && faults.Lasting(s.Action):
 		return forever
 	}
@@ -65,11 +71,11 @@ func crashes(action faults.Action) bool {
 	return faults.Describe(action).Crashes || isZone && !zone.Up
 }
 
-// effectiveFaults returns the faults and cancels that affected anything, and the switchovers.
+// effectiveFaults returns the faults, cancels and shutdowns that affected anything, and the switchovers.
 func (r *Record) effectiveFaults() []Step {
 	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool {
 		_, isCancel := s.Action.(faults.Cancel)
-		return !isSwitchover(s.Action) && (s.Hits == 0 || !s.IsFault() && !isCancel)
+		return !isSwitchover(s.Action) && (s.Hits == 0 || !s.IsFault() && !isCancel && !isShutdown(s.Action))
 	})
 }
 
@@ -135,4 +141,9 @@ func (r *Record) Faults() (all []Step) {
 	}
 	slices.SortStableFunc(all, func(a, b Step) int { return cmp.Compare(a.Event, b.Event) })
 	return all
+}
+
+func isShutdown(action faults.Action) bool {
+	operator, _ := action.(faults.Operator)
+	return operator.Name == faults.ShutdownAction
 }

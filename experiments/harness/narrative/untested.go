@@ -60,12 +60,12 @@ func (r *Record) IsFailedSwitchover(s Step) bool {
 
 // untestedSteps are the steps that did not meet the workload as their plan intends.
 type untestedSteps struct {
-	early, late          []Step
-	switchovers, cancels []Step // they met clients, and did not do what they ask
+	early, late                     []Step
+	switchovers, cancels, shutdowns []Step // they met clients, and did not do what they ask
 }
 
 func (u *untestedSteps) steps() []Step {
-	return slices.Concat(u.early, u.late, u.switchovers, u.cancels)
+	return slices.Concat(u.early, u.late, u.switchovers, u.cancels, u.shutdowns)
 }
 
 func (d *detector) findUntestedSteps() *untestedSteps {
@@ -79,6 +79,8 @@ func (d *detector) findUntestedSteps() *untestedSteps {
 		}
 		if _, isCancel := s.Action.(faults.Cancel); isCancel && s.Hits == 0 {
 			u.cancels = append(u.cancels, s)
+		} else if isShutdown(s.Action) && s.Hits == 0 {
+			u.shutdowns = append(u.shutdowns, s)
 		} else if d.IsFailedSwitchover(s) {
 			u.switchovers = append(u.switchovers, s)
 		}

@@ -194,7 +194,7 @@ func (w *writer) writeUntestedSteps() {
 	all := u.steps()
 	s := Statement{Kind: UntestedSteps, From: forever, Faults: actionsOf(all)}
 	s.Numbers = Numbers{"during_setup": int64(len(u.early)), "without_clients": int64(len(u.late))}
-	if failed := len(u.switchovers) + len(u.cancels); failed > 0 {
+	if failed := len(u.switchovers) + len(u.cancels) + len(u.shutdowns); failed > 0 {
 		s.Numbers["without_effect"] = int64(failed)
 	}
 	for _, step := range all {
@@ -209,6 +209,7 @@ func (w *writer) writeUntestedSteps() {
 	}
 	say(u.switchovers, "led to no handover")
 	say(u.cancels, "found no commit that was waiting for the standby")
+	say(u.shutdowns, "found no running writer there")
 	say(u.late, "began when no client was working")
 	if first := w.firstOperation(); first != forever {
 		say(u.early, "began before the first operation of the workload, at "+formatTime(first))
