@@ -41,7 +41,8 @@ const (
 	ByOutage                         // a host is down, paused or cut off until the design has acted
 	ByQuorumLoss                     // the same, for so many of the host's role that the rest is no write quorum
 	BySwitchover                     // an operator moves the leader's role to another host
-	ByShutdown                       // an operator shuts a host down cleanly, and a supervisor starts it again
+	ByShutdown                       // an operator shuts a host down cleanly, and starts it again
+	ByBlackout                       // every host of the role crashes, and they start again in any order
 )
 
 const (
@@ -219,8 +220,12 @@ func (g *drillGenerator) trigger(host string) (partner string) {
 		if g.space.Profile.Switchovers && role.Leader && slices.Contains(role.Hosts, partner) {
 			g.add(0, 0, Switchover{partner})
 		}
+	case ByBlackout:
+		for _, h := range role.Hosts {
+			g.restart(0, oneOf(g.generator, g.brief(), g.upTo(outage)), h)
+		}
 	case ByShutdown:
-		g.add(0, 0, Operator{ShutdownAction, host})
+		g.add(0, 0, Operator{CleanRestart, host})
 	}
 	return partner
 }

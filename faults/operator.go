@@ -9,8 +9,11 @@ import (
 // The scenario defines the names. It is not a fault, so every budget allows it.
 type Operator struct{ Name, Host string }
 
-// ShutdownAction is the operator action that shuts a writer of the built-in engine down cleanly.
-const ShutdownAction = "shutdown"
+// CleanRestart is the operator action that shuts a writer of the built-in engine down, and starts it again at once.
+const CleanRestart = "clean-restart"
+
+// ErrShutDown is the reason with which a process exits for a CleanRestart.
+var ErrShutDown = errors.New("shut down by the operator")
 
 // ErrNoOperator refuses an Operator step in a scenario that defines no operator actions.
 var ErrNoOperator = errors.New("this scenario has no operator actions")

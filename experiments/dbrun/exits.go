@@ -29,7 +29,7 @@ func (x *Run) recordExit(m host.Machine, reason error) {
 func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	t := &x.Topology
 	among := func(errs ...error) bool { return scenario.ErrorIs(reason, errs...) }
-	if among(t.ExpectedExits...) || among(errShutDown) {
+	if among(t.ExpectedExits...) {
 		return true
 	}
 	if among(t.FaultExits...) {

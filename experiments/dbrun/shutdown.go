@@ -16,11 +16,7 @@ import (
 	"tornpage/internal/suggest"
 )
 
-// The reasons with which a writer exits after the step "operator shutdown".
-var (
-	errShutDown      = errors.New("shut down by the operator")
-	errShutDownEarly = fmt.Errorf("%w before its last checkpoint, because a change was still in progress", errShutDown)
-)
+var errShutDownEarly = fmt.Errorf("%w before its last checkpoint, because a change was still in progress", faults.ErrShutDown)
 
 // drainTime is for how long a writer must have logged nothing before it closes its storage.
 const drainTime = 2 * time.Millisecond
@@ -45,11 +41,11 @@ type drainingStorage struct {
 	records uint64 // that the engine has appended
 }
 
-// checkOperator refuses every operator action but the shutdown of the built-in engine.
+// checkOperator refuses every operator action but the clean restart of the built-in engine.
 func (x *Run) checkOperator(step faults.Operator) error {
 	switch {
-	case step.Name != faults.ShutdownAction:
-		return suggest.Unknown("operator action", step.Name, []string{faults.ShutdownAction})
+	case step.Name != faults.CleanRestart:
+		return suggest.Unknown("operator action", step.Name, []string{faults.CleanRestart})
 	case x.Spec.OwnEngine():
 		return errors.New("this design has no clean shutdown; use kill")
 	}
@@ -58,7 +54,7 @@ func (x *Run) checkOperator(step faults.Operator) error {
 
 // withShutdown wraps the storage of a writer that the plan shuts down.
 func (x *Run) withShutdown(m host.Machine, st engine.Storage) engine.Storage {
-	request := faults.Operator{Name: faults.ShutdownAction, Host: m.Name()}
+	request := faults.Operator{Name: faults.CleanRestart, Host: m.Name()}
 	if x.World == nil || !slices.ContainsFunc(x.Plan.Steps, func(s faults.Step) bool { return s.Action == request }) {
 		return st
 	}
@@ -104,12 +100,12 @@ func (s *drainingStorage) shutDown(eng *compute.Engine) {
 	s.phase = closing
 	if storage, ok := embedded.As[interface{ Close() }](s.Storage); ok && eng.Serving() {
 		storage.Close()
-		eng.Stop(errShutDown) // before a commit that waits for a standby fails it with another error
+		eng.Stop(faults.ErrShutDown) // before a commit that waits for a standby fails it with another error
 	}
 	s.m.Mark(scenario.ShutdownMark)
 
 	s.m.Sleep(drainTime) // the storage's own tasks end
-	s.m.Exit(errShutDown)
+	s.m.Exit(faults.ErrShutDown)
 }
 
 // Admit implements engine.Storage. The caller holds no latch, so it can wait for the end of the process.

@@ -20,7 +20,7 @@ const (
 	WriterName                  = "db"                // the process of the first writer
 	AuditName                   = run.AuditName       // the process that reads everything after the last recovery
 	OpenedMark                  = "db.opened"         // reached when a writer has recovered
-	ShutdownBegunMark           = "db.shutdown-begun" // a writer holds back new changes, after the step "operator shutdown"
+	ShutdownBegunMark           = "db.shutdown-begun" // a writer holds back new changes, after the step "operator clean-restart"
 	ShutdownMark                = "db.shut-down"      // it has closed its storage, and exits
 	Port              host.Port = 1                   // where writers and replicas accept clients
 )

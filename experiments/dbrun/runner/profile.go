@@ -39,6 +39,7 @@ func profileOf(s Scenario) faults.Profile {
 	if s.relational && !s.ownEngine() && setting.Index(own, setting.DrainKey) >= 0 {
 		p.Drills = append(p.Drills, truncationDrill())
 	}
+	p.Drills = slices.DeleteFunc(p.Drills, func(d faults.Drill) bool { return d.Trigger == faults.ByShutdown && s.ownEngine() })
 	for i, d := range p.Drills {
 		p.Drills[i].Settings = slices.DeleteFunc(slices.Clone(d.Settings), func(dim faults.Dim) bool {
 			losesCommits := dim.Key == "synchronous-commit" && slices.Contains(dim.Values, string(scenario.CommitAsync))

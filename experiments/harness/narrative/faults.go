@@ -53,7 +53,7 @@ func (r *Record) endOf(s Step) time.Duration {
 			}
 		}
 		return end
-	case isShutdown(s.Action):
+	case isShutdown(s.Action) && s.Hits > 0:
 		for _, o := range r.outages() {
 			if o.Process == s.Lane() && o.from >= s.From {
 				return o.to
@@ -145,5 +145,5 @@ func (r *Record) Faults() (all []Step) {
 
 func isShutdown(action faults.Action) bool {
 	operator, _ := action.(faults.Operator)
-	return operator.Name == faults.ShutdownAction
+	return operator.Name == faults.CleanRestart
 }

@@ -2,12 +2,14 @@ package narrative
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"tornpage/faults"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
@@ -86,7 +88,8 @@ func (d *detector) groupServerEvents(areTooMany bool) (all []*serverEvent) {
 	verbs := map[trace.Kind]string{trace.Kill: "got killed", trace.PowerOff: "lost power", trace.Exit: exited, trace.Panic: "panicked"}
 	for _, o := range d.outages {
 		if d.IsServer(o.Process) && !d.AfterFinalCrash(o.End.Event) {
-			add(o.Process, o.from, serverEvent{what: verbs[o.EndedBy], reason: d.Reason(o.ExitReason()), isError: o.Reason != nil, step: o.Step, restart: o.to})
+			isError := o.Reason != nil && !errors.Is(o.Reason, faults.ErrShutDown)
+			add(o.Process, o.from, serverEvent{what: verbs[o.EndedBy], reason: d.Reason(o.ExitReason()), isError: isError, step: o.Step, restart: o.to})
 		}
 	}
 	for _, exit := range d.History.Exits {

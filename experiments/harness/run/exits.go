@@ -1,6 +1,7 @@
 package run
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -128,15 +129,29 @@ func (x *Checked) givesUp() bool {
 	return int64(x.World.Event())-x.Recorder.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents && x.stuckInCrashLoop()
 }
 
+// noteExit records that a process is down. If it has exited for a clean restart, it starts again.
+func (x *Run) noteExit(process string) (isPlanned bool) {
+	x.Health.Fell(process)
+
+	isPlanned = errors.Is(x.Recorder.LastExit(), faults.ErrShutDown)
+	if isPlanned {
+		x.World.At(x.World.Now(), func() { x.inj.Restart(process) })
+	}
+	return isPlanned
+}
+
 // checkExit is called when a process exits, and notes the first exit that no fault explains.
 func (x *Checked) checkExit(process string) {
+	if isPlanned := x.noteExit(process); isPlanned {
+		return
+	}
+
 	exit := x.Recorder.History.Exits[len(x.Recorder.History.Exits)-1]
 	if x.exitVerdict.Green() && !x.Subject.ExplainsExit(exit.Host, x.Recorder.LastExit()) {
 		what := fmt.Sprintf("%s exited at event %d with an error that its design does not expect: %s", process, exit.Event, exit.Reason)
 		x.exitVerdict = checkers.Verdict{Check: "exits", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{Event: exit.Event}}
 	}
 	x.refusedPage = x.refusedPage || x.Quiet() && errkind.Is(x.Recorder.LastExit(), errkind.ErrBadPage)
-	x.Health.Fell(process)
 	x.service.processExited(process)
 	x.scheduleRestart(process)
 	x.delayRestart(exit)

@@ -189,7 +189,7 @@ func (x *Run) CreateWorld() (err error) {
 		target = w.Faults(target)
 	}
 	x.Health = faults.NewHealth(target, x.System.Leader, onSim.Under)
-	x.Recorder.OnExit = x.Health.Fell
+	x.Recorder.OnExit = func(process string) { x.noteExit(process) }
 
 	if x.System.Attach != nil {
 		if err := x.System.Attach(); err != nil {

@@ -115,20 +115,20 @@ after 50 db.commit for 1us  pause db
 }
 
 func TestCleanShutdown(t *testing.T) {
-	const shutdown = "\nafter 50 client.operation operator shutdown "
+	const shutdown = "\nafter 50 client.operation operator clean-restart "
 	for name, c := range map[string]struct {
 		plan       string
 		shutdowns  uint64
 		recoveries uint64 // the final power cut needs one
 	}{
 		"local":                {"local/register\nconfig synchronous-commit=off fpw.toggle=1ms disk.sector=8192" + shutdown + "db", 1, 1},
-		"during recovery":      {"local/bank\nafter 20 client.operation for 1ms kill db\nafter 1 recovery.begun operator shutdown db", 1, 2},
+		"during recovery":      {"local/bank\nafter 20 client.operation for 1ms kill db\nafter 1 recovery.begun operator clean-restart db", 1, 2},
 		"commits await a copy": {"streaming/register\nafter 45 client.operation for 50ms pause db2" + shutdown + "db", 1, 1},
 		"diskless writer":      {"quorum/register" + shutdown + "db", 1, 0},
 		"replica":              {"failover/register" + shutdown + "db2", 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := runGreen(t, planOf(t, "config restart.delay=5ms\nscenario "+c.plan), run.Options{})
+			r := runGreen(t, planOf(t, "scenario "+c.plan), run.Options{})
 			require.Equal(t, c.shutdowns, r.Marks[scenario.ShutdownMark])
 			require.Equal(t, c.recoveries, r.Marks["recovery.begun"])
 			require.Equal(t, c.shutdowns > 0, r.TookEffect(len(r.Plan.Steps)-1))
@@ -138,8 +138,8 @@ func TestCleanShutdown(t *testing.T) {
 
 func TestOnlyShutdownIsAnOperatorAction(t *testing.T) {
 	for plan, want := range map[string]string{
-		"local/register\nat 10ms operator shutdwn db": `did you mean "shutdown"`,
-		"ndb/register\nat 10ms operator shutdown db":  "no clean shutdown",
+		"local/register\nat 10ms operator clean-restrt db": `did you mean "clean-restart"`,
+		"ndb/register\nat 10ms operator clean-restart db":  "no clean shutdown",
 	} {
 		_, err := experiments.Run(planOf(t, "scenario "+plan), run.Options{})
 		require.ErrorContains(t, err, want)
