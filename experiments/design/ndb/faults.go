@@ -64,6 +64,11 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 			{Name: "node failure", Trigger: faults.ByOutage, Hosts: dataTargets,
 				Begins: silence, End: "ndb.copy-done", Cost: 2, Settings: survives},
 			{
+				Name: "system restart", Trigger: faults.ByBlackout, Hosts: dataTargets, Begins: faults.Timeout{Default: heartbeat},
+				Marks: []string{"ndb.view-accepted", "ndb.restored", "ndb.view-installed"}, End: "ndb.restored", Cost: 2,
+				Settings: []faults.Dim{faults.Vary("ndb.restart", "10ms")},
+			},
+			{
 				Name: "new node group", Once: true, Hosts: numbered("d", 12), Begins: faults.Timeout{Setting: "ndb.add-group"},
 				Marks: []string{"ndb.view-accepted", "ndb.view-installed", "ndb.copy-done", "ndb.repartitioned"}, End: "ndb.repartitioned",
 				Settings: []faults.Dim{addsGroup, faults.Vary("ndb.groups", "1", "1", "2"), faults.Vary("ndb.restart", "10ms")},
