@@ -1,6 +1,7 @@
 package local
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -242,5 +243,11 @@ func (s *Storage) Size(r page.Rel, at wal.LSN) (uint32, error) {
 // fail ends the process: what is on disk is not known any more, and must be
 // read again by a new boot (rule L5).
 func (s *Storage) fail(err error) {
+	// If Close has ended a task's wait for the log, as in SetFullPageWrites, nothing has
+	// failed. Callers rely on fail not returning, so that task waits for the process to end.
+	for s.closed && errors.Is(err, engine.ErrStopped) {
+		s.check.done.Wait()
+	}
+
 	s.m.Exit(fmt.Errorf("local: %w", err))
 }

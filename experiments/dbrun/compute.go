@@ -186,13 +186,10 @@ func (x *Run) CheckPage(id page.ID, at wal.LSN, p *page.Page) {
 	}
 }
 
-// toggleImages switches full-page writes off and on again, until a shutdown.
+// toggleImages switches full-page writes off and on again, for ever.
 func (x *Run) toggleImages(m host.Machine, st imageSwitch) {
 	for on := x.Settings.Local.FullPageWrites; ; {
 		m.Sleep(x.Settings.Toggle)
-		if x.isShuttingDown(m.Name()) {
-			return
-		}
 		on = !on
 		st.SetFullPageWrites(on)
 	}

@@ -76,12 +76,6 @@ func (x *Run) requestShutdown(step faults.Operator) bool {
 	return true
 }
 
-// isShuttingDown reports whether a writer holds back new changes.
-func (x *Run) isShuttingDown(process string) bool {
-	s := x.draining[process]
-	return s != nil && s.phase >= draining
-}
-
 // shutDown waits for the request, and then ends the process as PostgreSQL's fast shutdown does.
 func (s *drainingStorage) shutDown(eng *compute.Engine) {
 	for s.phase == running {
