@@ -49,6 +49,7 @@ func ShutdownDrill() faults.Drill {
 func searchProfile(uses scenario.Features) faults.Profile {
 	p := faults.Profile{
 		Roles:  []faults.Role{{Hosts: []string{"db"}, Leader: true}},
+		Drills: []faults.Drill{ShutdownDrill()},
 		Config: []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("pool.lasting", "on"), faults.Vary("wal.init-zero", "on")},
 	}
 	if !uses.Has(scenario.Tables) {
