@@ -276,6 +276,7 @@ func (w *watched) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) erro
 		if errors.Is(err, engine.ErrZeroed) { // the next change no longer starts from the oracle's version
 			w.o.redo.disabled = true
 		}
+		w.o.rec.NoteFailedRead(id, err)
 		return err
 	}
 	if !w.past() {

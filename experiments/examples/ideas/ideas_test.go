@@ -169,6 +169,17 @@ func TestUnsafePoliciesFailWithOneCause(t *testing.T) {
 	}
 }
 
+func TestTornPageIsNamedIfTheServerKeepsRunning(t *testing.T) {
+	plan, err := filepath.Abs("testdata/refused-page.plan")
+	require.NoError(t, err)
+
+	output, code := command(t, "replay "+plan)
+	require.Equal(t, 1, code, output)
+	require.Contains(t, output, "page 0 of table 16385, which is damaged")
+	require.Contains(t, output, "the policy had declined")
+	require.Contains(t, output, "All writes still fail at the time limit of 20s")
+}
+
 func TestBadRedoStartIsNamed(t *testing.T) {
 	output, code := command(t, "run bad-redo-start/register --no-faults")
 	require.Equal(t, 1, code)

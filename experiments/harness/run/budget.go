@@ -70,7 +70,7 @@ func (x *Checked) StallLimit(since, budget time.Duration) time.Duration {
 	return x.Limit(since, budget)
 }
 
-func (x *Checked) hasDamage() bool { return x.refusedPage || x.IsDamaged != nil && x.IsDamaged() }
+func (x *Checked) hasDamage() bool { return x.refusesPage() || x.IsDamaged != nil && x.IsDamaged() }
 
 // awaitClients runs the world after the faults, for as long as the clients get work done and no further fault begins.
 func (x *Checked) awaitClients() sim.Why {

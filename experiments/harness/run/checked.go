@@ -31,16 +31,16 @@ type Checked struct {
 	Unfinished         string // why the clients had not finished before the final crash
 	ClientStall        *Stall // taken before the final crash, if the clients did not finish
 
-	plannedEnd  bool       // the plan fixes when its faults end
-	isPostponed bool       // a late step has moved QuietAt during the wait for the clients
-	load        *loadState // nil unless AdaptLoad was called
-	exitVerdict checkers.Verdict
-	refusedPage bool          // a server has exited at a damaged page after the faults
-	failedStart bool          // a server keeps exiting after the final crash
-	auditLimit  time.Duration // for the last step of the final audit
-	clientLimit time.Duration // for the last wait for the clients
-	slowness    *clock.Clock  // excuses only the work of unusually slow hardware
-	queue       commitStreak
+	plannedEnd   bool       // the plan fixes when its faults end
+	isPostponed  bool       // a late step has moved QuietAt during the wait for the clients
+	load         *loadState // nil unless AdaptLoad was called
+	exitVerdict  checkers.Verdict
+	exitedAtPage bool          // a server has exited at a damaged page after the faults
+	failedStart  bool          // a server keeps exiting after the final crash
+	auditLimit   time.Duration // for the last step of the final audit
+	clientLimit  time.Duration // for the last wait for the clients
+	slowness     *clock.Clock  // excuses only the work of unusually slow hardware
+	queue        commitStreak
 }
 
 // Subject has the checks of the system in a Checked run.
@@ -212,7 +212,7 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 	x.namePages(r)
 	if x.PoweredOff && !x.Audited {
 		x.withholdUnaudited(r)
-	} else if x.refusedPage && progress.Result == checkers.Broken {
+	} else if x.refusesPage() && progress.Result == checkers.Broken {
 		withholdPages(r)
 	}
 }

@@ -151,7 +151,7 @@ func (x *Checked) checkExit(process string) {
 		what := fmt.Sprintf("%s exited at event %d with an error that its design does not expect: %s", process, exit.Event, exit.Reason)
 		x.exitVerdict = checkers.Verdict{Check: "exits", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{Event: exit.Event}}
 	}
-	x.refusedPage = x.refusedPage || x.Quiet() && errkind.Is(x.Recorder.LastExit(), errkind.ErrBadPage)
+	x.exitedAtPage = x.exitedAtPage || x.Quiet() && errkind.Is(x.Recorder.LastExit(), errkind.ErrBadPage)
 	x.service.processExited(process)
 	x.scheduleRestart(process)
 	x.delayRestart(exit)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/experiments/harness/journal"
@@ -46,6 +47,8 @@ type Recorder struct {
 	clients   int
 	lastExit  error
 	pageExits []pageExit
+
+	damagedRead *damagedRead // the latest
 
 	rollbackEvents map[page.LSN]int64 // by Until: when Rollback was first called
 }
@@ -117,6 +120,13 @@ func (r *Recorder) Exit(m host.Machine, reason error) {
 		r.OnExit(e.Host)
 	}
 	r.Journal.Exit(e)
+}
+
+// NoteFailedRead records the error with which a server's storage has refused to return a page.
+func (r *Recorder) NoteFailedRead(id page.ID, err error) {
+	if errkind.Is(err, errkind.ErrBadPage) {
+		r.damagedRead = &damagedRead{id, r.Now()}
+	}
 }
 
 // LastExit returns the error of the latest Exit, of which the history keeps only the text.

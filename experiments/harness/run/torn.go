@@ -3,6 +3,7 @@ package run
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
@@ -48,16 +49,35 @@ type pageExit struct {
 	page page.ID
 }
 
-// namePages adds the page at which a server exited to the verdicts that this exit has broken.
+// damagedRead is a read of a page that failed verification. The server may go on, and fail every statement that needs the page.
+type damagedRead struct {
+	page page.ID
+	at   time.Duration
+}
+
+// stillReadsDamage reports whether a server has read a damaged page after the faults.
+func (x *Checked) stillReadsDamage() bool {
+	read := x.Recorder.damagedRead
+	return read != nil && read.at >= x.QuietAt
+}
+
+// refusesPage reports whether a server has exited at a damaged page after the faults, or has failed to read it.
+func (x *Checked) refusesPage() bool { return x.exitedAtPage || x.stillReadsDamage() }
+
+// namePages adds the page that a server refused to the verdicts that this refusal has broken.
 func (x *Checked) namePages(r *Result) {
 	for i := range r.Verdicts {
 		v := &r.Verdicts[i]
 		for _, exit := range x.Recorder.pageExits {
 			reopened := slices.ContainsFunc(r.History.Boots, func(b checkers.Boot) bool { return b.Host == exit.Host && b.OpenedAt > exit.Event })
-			isLasting := !reopened || exit.Event == r.History.Exits[len(r.History.Exits)-1].Event && x.refusedPage
+			isLasting := !reopened || exit.Event == r.History.Exits[len(r.History.Exits)-1].Event && x.exitedAtPage
 			if !v.Green() && v.Evidence.Page == nil && (v.Evidence.Event == exit.Event || LookUpCheck(v.Check).Is(Stalls) && isLasting) {
 				v.Evidence.Page = &exit.page
 			}
+		}
+
+		if !v.Green() && v.Evidence.Page == nil && LookUpCheck(v.Check).Is(Stalls) && x.stillReadsDamage() {
+			v.Evidence.Page = &x.Recorder.damagedRead.page
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (w *watch) explainStop(v *Verdict) {
 		return
 	}
 	if id := w.verdict.Evidence.Page; id != nil {
-		v.What = fmt.Sprintf("A server stops at %s, which is damaged.", w.pages.name(*id))
+		v.What = fmt.Sprintf("A server cannot read %s, which is damaged.", w.pages.name(*id))
 		return
 	}
 	if last := w.first.Evidence.LastError(w.verdict.Evidence.Worker); last.Count > 0 {
