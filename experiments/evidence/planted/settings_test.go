@@ -1,6 +1,7 @@
 package planted
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -143,7 +144,8 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 	}
 	aboutReports := []string{"sender-needs-whole-page", "index-delete-without-conflict", "standby-trusts-killed-entries"}
 
-	var names []string
+	const besideTornPage = "all-visible-despite-running-delete"
+	names := []string{besideTornPage}
 	for _, c := range cases {
 		if !slices.Contains(names, c.bug) {
 			names = append(names, c.bug)
@@ -177,6 +179,21 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			})
 		})
 	}
+
+	// A row without images may fail on a torn page. That does not excuse the corruption of another page.
+	t.Run(besideTornPage, func(t *testing.T) {
+		faulty := Program{Path: program, Bug: besideTornPage}
+		reseed.Seed(t, 1, func(seed uint64) bool {
+			dir := t.TempDir()
+			output, _ := runIn(t, dir, faulty, fmt.Sprint("guarantees local --set fpw=off --set table=indexed --shrink 0 --seeds 2 --seed ", seed))
+			if !strings.Contains(output, "the check integrity") {
+				return false
+			}
+
+			output, _ = runIn(t, dir, faulty, "run --json --no-reruns guarantees/local-fpw-off-table-indexed-other.plan")
+			return regexp.MustCompile(`"torn_pages": [1-9]`).MatchString(output)
+		})
+	})
 }
 
 // failedChecks runs a plan, and returns the verdicts of the checks that it breaks.
@@ -200,8 +217,12 @@ func failedChecks(t *testing.T, program Program, text string) (verdicts string) 
 func runCommand(t *testing.T, program Program, plan string) (string, int) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte(plan), 0o644))
+	return runIn(t, dir, program, "run case.plan --no-reruns")
+}
 
-	command := exec.CommandContext(t.Context(), program.Path, "run", "case.plan", "--no-reruns")
+// runIn runs a program in a folder, and returns the output and the exit code.
+func runIn(t *testing.T, dir string, program Program, args string) (string, int) {
+	command := exec.CommandContext(t.Context(), program.Path, strings.Fields(args)...)
 	command.Dir, command.Env = dir, append(os.Environ(), zoo.Env+"="+program.Bug)
 	output, _ := command.CombinedOutput()
 	return string(output), command.ProcessState.ExitCode()

@@ -48,7 +48,7 @@ type Recorder struct {
 	lastExit  error
 	pageExits []pageExit
 
-	damagedRead *damagedRead // the latest
+	damagedReads []damagedRead // the latest of each page, in order of time
 
 	rollbackEvents map[page.LSN]int64 // by Until: when Rollback was first called
 }
@@ -125,7 +125,8 @@ func (r *Recorder) Exit(m host.Machine, reason error) {
 // NoteFailedRead records the error with which a server's storage has refused to return a page.
 func (r *Recorder) NoteFailedRead(id page.ID, err error) {
 	if errkind.Is(err, errkind.ErrBadPage) {
-		r.damagedRead = &damagedRead{id, r.Now()}
+		others := slices.DeleteFunc(r.damagedReads, func(read damagedRead) bool { return read.page == id })
+		r.damagedReads = append(others, damagedRead{id, r.Now(), err.Error()})
 	}
 }
 

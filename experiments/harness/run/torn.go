@@ -3,6 +3,7 @@ package run
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -51,14 +52,14 @@ type pageExit struct {
 
 // damagedRead is a read of a page that failed verification. The server may go on, and fail every statement that needs the page.
 type damagedRead struct {
-	page page.ID
-	at   time.Duration
+	page   page.ID
+	at     time.Duration
+	reason string
 }
 
 // stillReadsDamage reports whether a server has read a damaged page after the faults.
 func (x *Checked) stillReadsDamage() bool {
-	read := x.Recorder.damagedRead
-	return read != nil && read.at >= x.QuietAt
+	return slices.ContainsFunc(x.Recorder.damagedReads, func(read damagedRead) bool { return read.at >= x.QuietAt })
 }
 
 // refusesPage reports whether a server has exited at a damaged page after the faults, or has failed to read it.
@@ -76,8 +77,12 @@ func (x *Checked) namePages(r *Result) {
 			}
 		}
 
-		if !v.Green() && v.Evidence.Page == nil && LookUpCheck(v.Check).Is(Stalls) && x.stillReadsDamage() {
-			v.Evidence.Page = &x.Recorder.damagedRead.page
+		// Vacuum and the audit report the read's error. Clients that cannot get past it stall.
+		for _, read := range slices.Backward(x.Recorder.damagedReads) {
+			isCause := strings.Contains(v.What, read.reason) || LookUpCheck(v.Check).Is(Stalls) && read.at >= x.QuietAt
+			if !v.Green() && v.Evidence.Page == nil && isCause {
+				v.Evidence.Page = &read.page
+			}
 		}
 	}
 }

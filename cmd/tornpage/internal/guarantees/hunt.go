@@ -116,9 +116,9 @@ func (h *hunt) explains(m *run.Traced) bool {
 	}
 
 	// A design that promises no durability may refuse a torn page. Runs accept its lost commits, but still fail for that.
-	// Without images, vacuum or the audit may be the first to meet that page.
+	// Without images, vacuum or the audit may be the first to meet that same page.
 	check := m.Worst().Check
-	isRefusal := check == "progress" || check == "integrity" && m.LacksImages
+	isRefusal := check == "progress" || check == "integrity" && m.Group().Cause == run.TornPageCause
 	return !h.target.Has(scenario.DurableAfterCrash) && m.Torn > 0 && isRefusal
 }
 
