@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/checkers/isolation"
@@ -180,7 +179,7 @@ func (l *driver) Audit(m host.Machine) {
 			checked = l.CheckTable(conn, cellTable) == nil
 		}
 		if !checked {
-			m.Sleep(5 * time.Millisecond)
+			c.AwaitRetry(m)
 		}
 	}
 }

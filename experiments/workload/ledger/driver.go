@@ -3,7 +3,6 @@ package ledger
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/db"
@@ -106,7 +105,7 @@ func (l *driver) Audit(m host.Machine) {
 		if ok {
 			step++
 		} else {
-			m.Sleep(5 * time.Millisecond)
+			c.AwaitRetry(m)
 		}
 	}
 }

@@ -7,7 +7,6 @@ package mixed
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/db"
@@ -162,7 +161,7 @@ func (l *driver) Audit(m host.Machine) {
 		if ok {
 			step++
 		} else {
-			m.Sleep(5 * time.Millisecond)
+			c.AwaitRetry(m)
 		}
 	}
 }

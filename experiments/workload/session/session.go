@@ -31,7 +31,9 @@ type Session struct {
 	OnReplica bool
 	Timeout   time.Duration
 
-	conn *db.Conn
+	conn    *db.Conn
+	isAudit bool
+	retries int // of an audit
 }
 
 // New returns a session with the writer. c is nil for sessions that have no share
@@ -47,7 +49,7 @@ func New(env *scenario.Env, c *scenario.Client) Session {
 // NewAudit returns a session with the long timeout of the final audit.
 func NewAudit(env *scenario.Env) Session {
 	s := New(env, nil)
-	s.Timeout = scenario.AuditTimeout + env.AuditExtension
+	s.isAudit, s.Timeout = true, scenario.AuditTimeout+env.AuditExtension
 	if env.Mode == scenario.Long || env.Mode == scenario.Measured {
 		s.Timeout = scenario.LongAuditTimeout
 	}
@@ -128,9 +130,18 @@ func (s *Session) Retry(m host.Machine, r *host.Rand, f func(*db.Conn) error) {
 				return
 			}
 			s.Fail(err)
-			m.Sleep(5 * time.Millisecond)
+			s.AwaitRetry(m)
 		}
 	}
+}
+
+// AwaitRetry pauses after a failed attempt. The pauses of an audit grow: on damaged data
+// it fails until its time limit, and every attempt may read a whole table.
+func (s *Session) AwaitRetry(m host.Machine) {
+	if s.isAudit {
+		s.retries++
+	}
+	m.Sleep(5 * time.Millisecond * time.Duration(1+s.retries/10))
 }
 
 // NewOp returns an operation of this session, for Recorder.Begin.
