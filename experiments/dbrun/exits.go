@@ -16,7 +16,7 @@ import (
 // recordExit records an exit of a server that did not go through Env.Server, such as
 // one from a background task of its storage.
 func (x *Run) recordExit(m host.Machine, reason error) {
-	if exits := x.Recorder.History.Exits; len(exits) > 0 && exits[len(exits)-1].Host == m.Name() && exits[len(exits)-1].Event == x.Recorder.Stamp() {
+	if x.Recorder.HasRecordedExit(m.Name()) {
 		return
 	}
 	if slices.ContainsFunc(x.Topology.Nodes, func(n scenario.Node) bool { return n.Name == m.Name() }) {

@@ -2,9 +2,11 @@ package narrative
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/faults"
 	"tornpage/sim/trace"
 )
 
@@ -60,7 +62,7 @@ func (r *Record) repeatsExit(first, later *Boot) bool {
 		return server == first.Process
 	}
 
-	return later.EndedBy == trace.Exit && later.ExitReason() == first.ExitReason() &&
+	return later.EndedBy == trace.Exit && !errors.Is(later.Reason, faults.ErrShutDown) && later.ExitReason() == first.ExitReason() &&
 		!slices.ContainsFunc(r.PowerCuts, lostPower) && !slices.ContainsFunc(r.History.Ops, served)
 }
 

@@ -209,7 +209,7 @@ func (w *writer) writeUntestedSteps() {
 	}
 	say(u.switchovers, "led to no handover")
 	say(u.cancels, "found no commit that was waiting for the standby")
-	say(u.shutdowns, "found no running writer there")
+	say(u.shutdowns, "found no writer there, or one that was already shutting down")
 	say(u.late, "began when no client was working")
 	if first := w.firstOperation(); first != forever {
 		say(u.early, "began before the first operation of the workload, at "+formatTime(first))

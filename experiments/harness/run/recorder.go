@@ -2,6 +2,7 @@ package run
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/harness/journal"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/faults"
 )
 
 // Recorder collects the history of a run. A simulated run has one for all
@@ -42,11 +44,12 @@ type Recorder struct {
 	OnEnd       func(*checkers.Op)   // optional
 	OnFirstOp   func()               // optional; the workload has loaded its data
 
-	ops       int64
-	values    uint64
-	clients   int
-	lastExit  error
-	pageExits []pageExit
+	ops        int64
+	values     uint64
+	clients    int
+	lastExit   error
+	lastExitAt checkers.Exit
+	pageExits  []pageExit
 
 	damagedReads []damagedRead // the latest of each page, in order of time
 
@@ -108,18 +111,26 @@ func (r *Recorder) NewClientID() int {
 	return r.clients
 }
 
-// Exit records that a process exits with an error.
+// Exit records that a process exits. The history keeps only errors, and a clean shutdown is none.
 func (r *Recorder) Exit(m host.Machine, reason error) {
 	e := checkers.Exit{Host: m.Name(), Boot: m.Boot(), Event: r.Stamp(), Reason: reason.Error()}
-	r.History.Exits = append(r.History.Exits, e)
-	r.lastExit = reason
+	r.lastExit, r.lastExitAt = reason, e
+	if !errors.Is(reason, faults.ErrShutDown) {
+		r.History.Exits = append(r.History.Exits, e)
+		r.Journal.Exit(e)
+	}
+
 	if id, isAboutPage := page.IDOf(reason); isAboutPage {
 		r.pageExits = append(r.pageExits, pageExit{e, id})
 	}
 	if r.OnExit != nil {
 		r.OnExit(e.Host)
 	}
-	r.Journal.Exit(e)
+}
+
+// HasRecordedExit reports whether Exit was called for a process in the current event.
+func (r *Recorder) HasRecordedExit(process string) bool {
+	return r.lastExitAt.Host == process && r.lastExitAt.Event == r.Stamp()
 }
 
 // NoteFailedRead records the error with which a server's storage has refused to return a page.
