@@ -17,11 +17,12 @@ type Failure struct {
 	where string // the cause; of a panic the rule that was broken, or the function
 
 	isLate bool // it showed only after the final power cut
+	isTorn bool // it is due to a torn page
 }
 
 // FailureOf returns the failure of a run. Its Result is Holds if the run has passed.
 func FailureOf(m *run.Traced) Failure {
-	f := Failure{Breach: m.Breach(), isLate: failsLate(m)}
+	f := Failure{Breach: m.Breach(), isLate: failsLate(m), isTorn: m.Group().Cause == run.TornPageCause}
 	if f.Check != "panic" || m.Failure == nil {
 		f.where = causeOf(m)
 		return f
@@ -56,6 +57,9 @@ func (f Failure) Equal(o Failure) bool { return f.Same(o.Breach) && f.where == o
 // Postpones reports whether f shows only after the final power cut, although the original failure shows
 // before it. That cut can stand in for almost any crash, but it did not cause what happened earlier.
 func (f Failure) Postpones(original Failure) bool { return f.isLate && !original.isLate }
+
+// AvoidsTear reports whether f has another cause than the torn page of the original failure.
+func (f Failure) AvoidsTear(original Failure) bool { return original.isTorn && !f.isTorn }
 
 var operationKind = regexp.MustCompile(`\b(m?get|m?put|cas)\b`)
 

@@ -86,8 +86,10 @@ type Counterfactual struct {
 	// Idle says that this step affected no disk call or message in the failing run.
 	Idle bool
 	// Averts says that the paired test has shown the failure to need what the change left out, although the run still fails:
-	// only after the final power cut, which can replace almost any crash, or with a stall in place of wrong data.
+	// only after the final power cut, which can replace almost any crash, with a stall in place of wrong data, or as in AvoidsTear.
 	Averts bool
+	// AvoidsTear says that the original run fails on a torn page, and this one for another reason.
+	AvoidsTear bool
 	// PreventsTears says that the change lets no page tear. It is a diagnosis, and no remedy.
 	PreventsTears bool
 	// Setting is the one that the change has undone, as KEY=VALUE.

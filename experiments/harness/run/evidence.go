@@ -139,7 +139,11 @@ func (m *Traced) withContext(v checkers.Verdict) checkers.Verdict {
 		v.Details = append(v.Details, fmt.Sprintf("the client got this error %s: %s", format.Plural(e.Count, "time"), e.Text))
 	}
 	if text := m.Stall.String(); v.Check == "progress" && text != "" {
-		v.Details = append([]string{"the database stalls: " + text}, v.Details...)
+		lead := "the database stalls: "
+		if m.Stall.Endless != "" && m.Stall.Unmet == "" { // the endless fault may be the only cause
+			lead = "it may also matter that "
+		}
+		v.Details = append([]string{lead + text}, v.Details...)
 	}
 	return v
 }

@@ -141,15 +141,17 @@ func (s *search) judge(changes []run.Counterfactual) []run.Counterfactual {
 		c.Breach = own.Breach
 		postpones := c.Step > 0 && own.Postpones(rerun.FailureOf(s.best))
 		onlyStalls := c.Setting != "" && own.OnlyUnavailable && run.LookUpCheck(s.want.Check).Class == run.Data
+		c.AvoidsTear = rerun.Fails(own) && !postpones && !onlyStalls && own.AvoidsTear(rerun.FailureOf(s.best))
+		failsOtherwise := postpones || onlyStalls || c.AvoidsTear
 
-		if !c.Idle && (postpones || onlyStalls || !rerun.Fails(own)) {
+		if !c.Idle && (failsOtherwise || !rerun.Fails(own)) {
 			failure := reruns.Failure(c.Step > 0)
 			if c.Setting != "" && !slices.Contains(risky, c.Setting) {
 				failure.Seeds = min(failure.Seeds, rerun.FewSeeds)
 			}
 
 			switch answer, failing := reruns.Needs(c.Plan, failure); {
-			case postpones || onlyStalls:
+			case failsOtherwise:
 				c.Averts = answer == rerun.Needed
 			case answer == rerun.NotNeeded:
 				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", failing.Plan, failing.Breach

@@ -175,6 +175,8 @@ func (w *watch) tell(more More) *Story {
 		gave, passes := c.Breach.String(), c.Breach.Result == checkers.Holds
 		if passes {
 			gave = "all checks pass"
+		} else if c.Averts && c.AvoidsTear {
+			gave = "fails without a torn page: " + gave
 		} else if c.Averts && c.Setting != "" {
 			gave = "only stalls"
 		} else if c.Averts {

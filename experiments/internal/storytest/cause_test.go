@@ -228,3 +228,37 @@ func TestCauseNamesAnySettingThatItNeeds(t *testing.T) {
 	s := tell(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7 restart.stop-loop=on\nseed 1\n")
 	assert.Equal(t, "the setting disk.size=16KiB", s.Cause)
 }
+
+func TestCleanRestartsAreNoFailedStarts(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, `tornpage plan 1
+scenario local/register ops=40 think=50ms
+seed 1
+at 100ms operator clean-restart db
+after 2 db.opened on db operator clean-restart db
+at 300ms disk db-m/wal stall
+`)
+	assert.Equal(t, `"disk db-m/wal stall"`, s.Cause)
+	assert.NotContains(t, strings.Join(s.Verdict.Details, "\n"), "exited")
+	assert.Contains(t, timeline(s), "db exits: shut down by the operator")
+	assert.NotContains(t, timeline(s), "the same way")
+}
+
+func TestHarmlessDamageIsNotCalledTheReasonOfAStall(t *testing.T) {
+	s := tellWithoutCause(t, "tornpage plan 1\nscenario local/register\nseed 1\nat 100ms disk db-m/data rot\nat 400ms cut c1 <-> db\n")
+	assert.Contains(t, s.Verdict.Details, "it may also matter that db has a disk that lost or corrupted data")
+}
+
+// With full-page writes, the endless cut still fails the run.
+func TestSecondFailureDoesNotHideTheCauseOfATornPage(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tellWhere(t, `tornpage plan 1
+scenario local/register
+config fpw=off
+seed 6
+at 200ms for 20ms power-off db-m
+at 400ms for 20ms power-off db-m
+at 500ms cut c1 <-> db
+`, func(s *story.Story) bool { return strings.HasPrefix(s.Verdict.What, "db fails to start") })
+	assert.Contains(t, s.Cause, "a torn page; the setting fpw=off")
+}
