@@ -87,7 +87,7 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 		return err
 	}
 	p := &portal{statement: st, formats: msg.ResultFormatCodes, savepoint: s.sql.Savepoint()}
-	if p.params, err = decodeParams(msg, st.Params); err != nil {
+	if p.params, err = s.decodeParams(msg, st.Params); err != nil {
 		return err
 	}
 	if st.Columns != nil {
@@ -138,7 +138,7 @@ func (s *session) startBoundQuery(next pgproto3.FrontendMessage) {
 	}
 }
 
-func decodeParams(msg *pgproto3.Bind, types []sql.Type) ([]sql.Value, error) {
+func (s *session) decodeParams(msg *pgproto3.Bind, types []sql.Type) ([]sql.Value, error) {
 	if len(msg.Parameters) != len(types) {
 		return nil, errorf(codeProtocol, "bind message supplies %d parameters, but prepared statement %q requires %d",
 			len(msg.Parameters), msg.PreparedStatement, len(types))
@@ -153,7 +153,7 @@ func decodeParams(msg *pgproto3.Bind, types []sql.Type) ([]sql.Value, error) {
 		if data == nil {
 			continue
 		}
-		value, err := types[i].Decode(data, format.binary(i))
+		value, err := types[i].DecodeIn(s.sql.Zone(), data, format.binary(i))
 		if err != nil {
 			located := *sql.AsError(err)
 			located.Where = fmt.Sprintf("parameter $%d", i+1)

@@ -69,7 +69,7 @@ func (o *output) appendRow(buf []byte, values []sql.Value) []byte {
 	for i, v := range values {
 		buf = append(buf, 0xff, 0xff, 0xff, 0xff) // the length of NULL
 		if at := len(buf); !v.IsNull() && at-start <= maxRow {
-			buf = o.columns[i].Type.Append(buf, v, o.formats.binary(i))
+			buf = o.columns[i].Type.AppendIn(o.sql.Zone(), buf, v, o.formats.binary(i))
 			binary.BigEndian.PutUint32(buf[at-4:], uint32(len(buf)-at))
 		}
 	}

@@ -29,8 +29,8 @@ type Config struct {
 	SharedCatalog bool
 	// AsyncCommit makes off the default of synchronous_commit.
 	AsyncCommit bool
-	// RemoteApply and RemoteWrite are as in sql.Config.
-	RemoteApply, RemoteWrite bool
+	// CommitLevel is as in sql.Config.
+	CommitLevel string
 	// SessionDefaults are run-time parameters, by lower-case name, for clients that do not set them.
 	SessionDefaults map[string]string
 	// MemoryLimit bounds the messages, statements and portals of all sessions, in bytes. 0: 1 GiB.
@@ -88,7 +88,7 @@ type Server struct {
 func Serve(m host.Machine, port host.Port, backend db.Backend, cfg Config) *Server {
 	cfg.MaxConnections = cmp.Or(cfg.MaxConnections, MaxConnections)
 	sqlConfig := sql.Config{SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret, OnCommit: cfg.OnCommit,
-		AsyncCommit: cfg.AsyncCommit, RemoteApply: cfg.RemoteApply, RemoteWrite: cfg.RemoteWrite, MemoryLimit: cfg.MemoryLimit, WALDiffers: cfg.WALDiffers}
+		AsyncCommit: cfg.AsyncCommit, CommitLevel: cfg.CommitLevel, MemoryLimit: cfg.MemoryLimit, WALDiffers: cfg.WALDiffers}
 	if cfg.FillSecret == nil {
 		r := m.Rand("pgwire.secret", 0)
 		cfg.FillSecret = func(key []byte) {

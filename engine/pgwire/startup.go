@@ -131,9 +131,6 @@ func (s *session) open(params map[string]string) error {
 		s.observer = backend.Observe(params, s.sql)
 	}
 	s.server.cfg.FillSecret(s.secret[:])
-	if warning := s.sql.StartupWarning(); warning != nil {
-		s.sendNotice(warning)
-	}
 	s.reportSettings()
 	s.conn.Send(&pgproto3.BackendKeyData{ProcessID: s.id, SecretKey: s.secret[:]})
 	return s.ready()

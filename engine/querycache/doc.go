@@ -51,8 +51,8 @@
 // # What is cached
 //
 // A successful SELECT is stored when its transaction commits. The key holds the user, the
-// database, the text, and any parameters and formats. A transaction that has written gets no
-// hits. These are not cached:
+// database, the time zone, the text, and any parameters and formats. A transaction that has written
+// gets no hits. These are not cached:
 //
 //   - Volatile functions such as now(), FOR UPDATE, catalog queries, and texts that begin
 //     with /*NO QUERY CACHE*/.
@@ -71,6 +71,7 @@
 //   - Reads from replicas bypass the cache. A prepared statement's first execution in each
 //     session is a miss, and a hit leaves no portal behind.
 //   - A proxy buffers a result that its client is slow to read.
+//   - Unlike pgpool-II, pgpool mode has the time zone in its keys.
 //   - Unlike pgpool-II, pgpool mode keeps using memcached after an error, and has no
 //     memqcache_oiddir: those files are on the proxy's disk oiddir. Like pgpool-II, it
 //     flushes the whole memcached on ALTER TABLE and REVOKE.

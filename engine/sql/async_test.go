@@ -1,7 +1,9 @@
 package sql_test
 
 import (
+	"fmt"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -39,7 +41,7 @@ func TestCrashLosesOnlyTheLastAsynchronousCommits(t *testing.T) {
 		{"set local", "on", []string{one, "begin; set local synchronous_commit = off", two, "commit"}, "(1)"},
 		{"set local has ended", "on", []string{"begin; set local synchronous_commit = off", one, "commit", two}, "(1) (2)"},
 		{"set was rolled back", "on", []string{"begin; savepoint s", off, "rollback to s", one, "commit"}, "(1)"},
-		{"a synchronous commit flushes earlier ones", "off", []string{one, "set synchronous_commit = local", two}, "(1) (2)"},
+		{"a synchronous commit flushes earlier ones", "off", []string{one, "set synchronous_commit = on", two}, "(1) (2)"},
 		{"DDL is synchronous", "off", []string{one, "create view v as select 1", two}, "(1)"},
 		{"the WAL writer flushes", "off", []string{one, "select pg_sleep(0.21)", two}, "(1)"},
 	} {
@@ -59,39 +61,23 @@ func TestCrashLosesOnlyTheLastAsynchronousCommits(t *testing.T) {
 	}
 }
 
-func TestRemoteApplyInASessionGetsAWarning(t *testing.T) {
-	const warning = "synchronous_commit = remote_apply acts as on when a session sets it"
-	simulate(t, func(m host.Machine, database *compute.Engine) {
-		e := singleNode(m, database)
-		s := connect(t, e)
-		for _, query := range []string{
-			"set synchronous_commit = 'Remote_Apply'",
-			"begin; set local synchronous_commit = remote_apply; commit",
-			"select set_config('synchronous_commit', 'remote_apply', false)",
-		} {
-			require.Equal(t, []string{"WARNING: " + warning}, run(s, query).notices, query)
-		}
-		require.Equal(t, "(remote_apply)", mustRun(t, s, "show synchronous_commit"))
-		require.Empty(t, run(s, "set synchronous_commit = on").notices)
-
-		s, err := e.NewSession("postgres", map[string]string{"synchronous_commit": "remote_apply", "TimeZone": "Asia/Tokyo"})
-		require.NoError(t, err)
-		require.Regexp(t, warning+"; time zone", s.StartupWarning().Message)
-	})
-}
-
-func TestCommitLevelWarnsUnlessItIsTheServers(t *testing.T) {
-	for level, ineffective := range map[string][]string{"on": {"local", "remote_apply"}, "remote_apply": {"local", "on"}, "remote_write": {"on", "remote_apply"}} {
+func TestSessionChoosesOnlyOffOrTheServersCommitLevel(t *testing.T) {
+	levels := []string{"on", "local", "remote_write", "remote_apply"}
+	for i, level := range levels {
 		simulate(t, func(m host.Machine, database *compute.Engine) {
-			s := connect(t, sql.NewEngine(m, sql.Config{Connect: sql.Local(database), RemoteApply: level == "remote_apply", RemoteWrite: level == "remote_write"}))
-			require.Nil(t, s.StartupWarning())
-			require.Equal(t, "("+level+")", mustRun(t, s, "show synchronous_commit"))
+			e := sql.NewEngine(m, sql.Config{Connect: sql.Local(database), CommitLevel: level})
+			s := connect(t, e)
 
-			for _, other := range ineffective {
-				want := "WARNING: synchronous_commit = " + other + " acts as " + level + " when a session sets it"
-				require.Equal(t, []string{want}, run(s, "set synchronous_commit = "+other).notices)
+			for _, other := range slices.Concat(levels[:i], levels[i+1:]) {
+				for _, query := range []string{"set synchronous_commit = '%s'", "set local synchronous_commit = '%s'", "select set_config('synchronous_commit', '%s', false)"} {
+					require.Equal(t, "ERROR 0A000", run(s, fmt.Sprintf(query, other)).String(), query)
+				}
+				_, err := e.NewSession("postgres", map[string]string{"synchronous_commit": other})
+				require.ErrorContains(t, err, "synchronous_commit = "+other+" is not supported")
 			}
-			require.Empty(t, run(s, "set synchronous_commit = off; reset synchronous_commit; set synchronous_commit = "+level).notices)
+
+			require.Equal(t, "("+level+")", mustRun(t, s, "show synchronous_commit"))
+			mustRun(t, s, "set synchronous_commit = off; reset synchronous_commit; set synchronous_commit = "+level)
 		})
 	}
 }

@@ -110,9 +110,9 @@
 //     synchronous_commit, no commit may be visible before it is durable.
 //   - Differences from PostgreSQL: DDL always commits synchronously. Commits become visible
 //     in WAL order, so an asynchronous one waits for synchronous ones ahead of it. A session
-//     chooses only between off and the server's level; local and remote_apply warn if they differ from that.
+//     chooses only between off and the server's level; any other level is an error.
 //
-// Reading order, below internal: syntax (guarded parser), types (values and
+// Reading order, below internal: syntax (guarded parser), zone (time zones), types (values and
 // formats), memory (limits), store (calls to package db), catalog, query (planner and executor),
 // ddl, psql (catalog queries of clients), session (transactions and settings).
 package sql

@@ -17,6 +17,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/sql"
+	"tornpage/engine/sql/internal/zone"
 	"tornpage/sim"
 )
 
@@ -58,6 +59,7 @@ func connect(t testing.TB, e *sql.Engine) *sql.Session {
 
 // result is the answer to the last statement of a query, from either database.
 type result struct {
+	session *sql.Session // if set, values are printed in its time zone
 	columns []sql.Column
 	rows    []string
 	notices []string
@@ -73,10 +75,14 @@ func (r *result) Notice(n *sql.Error)          { r.notices = append(r.notices, n
 func (r *result) CopyIn(bool, int) io.Reader   { return strings.NewReader(r.input) }
 
 func (r *result) Row(values []sql.Value) error {
+	var z *zone.Zone
+	if r.session != nil {
+		z = r.session.Zone()
+	}
 	fields := make([][]byte, len(values))
 	for i, v := range values {
 		if !v.IsNull() {
-			fields[i] = r.columns[i].Type.Append([]byte{}, v, r.binary)
+			fields[i] = r.columns[i].Type.AppendIn(z, []byte{}, v, r.binary)
 		}
 	}
 	r.addRow(fields)
@@ -121,7 +127,7 @@ func splitInput(text string) (statement, input string) {
 
 func run(s *sql.Session, text string) *result {
 	text, input := splitInput(text)
-	r := &result{input: input}
+	r := &result{session: s, input: input}
 	return r.finish(s.Query(text, r))
 }
 

@@ -146,3 +146,14 @@ func TestParserGuard(t *testing.T) {
 	_, err := sql.Parse("insert into t values " + strings.Repeat("(1, 'x'), ", 5000) + "(1, 'x')")
 	require.NoError(t, err)
 }
+
+func TestStartupParametersThatWouldNotLastAreRefused(t *testing.T) {
+	simulate(t, func(m host.Machine, database *compute.Engine) {
+		e := singleNode(m, database)
+		for name, value := range map[string]string{"transaction_read_only": "on", "transaction_isolation": "repeatable read"} {
+			_, err := e.NewSession("postgres", map[string]string{name: value})
+			require.Error(t, err)
+			require.Equal(t, "Use default_"+name+".", sql.AsError(err).Hint)
+		}
+	})
+}

@@ -18,7 +18,7 @@ func (o Options) warnings(env *scenario.Env) (warnings []string) {
 		}
 	}
 	if env.Offers.Has(scenario.EpochCommits) {
-		warnings = append(warnings, "commits are acknowledged before they are durable, even with synchronous_commit = on: "+
+		warnings = append(warnings, "commits are acknowledged before they are durable, so synchronous_commit is always off: "+
 			"a crash of all data nodes loses the epochs since the last global checkpoint (setting ndb.gcp)")
 	}
 	if scenario.ReadCommitLevel(env.Values) == scenario.CommitApplied && !env.RemoteApply {

@@ -60,7 +60,7 @@ selec 1 --> ERROR 42601
 select current_user, session_user, current_schema, current_database(), current_setting('application_name'), version() like 'PostgreSQL%', pg_is_in_recovery() --> (postgres,postgres,public,postgres,sqlgen,t,f)
 set statement_timeout = '2.5min'; show statement_timeout --> (150s)
 set client_encoding = 'utf-8'; set datestyle = iso, mdy; set intervalstyle = 'ISO_8601'; set time zone 'UTC'; set extra_float_digits = 3; show datestyle --> (ISO, MDY)
-set client_min_messages = 'WARNING'; set row_security = off; set lock_timeout = '0ms'; set synchronous_commit = 'Remote_Write'; show synchronous_commit --> (remote_write)
+set client_min_messages = 'WARNING'; set row_security = off; set lock_timeout = '0ms'; set synchronous_commit = 'True'; show synchronous_commit --> (on)
 begin; set application_name = 'x'; savepoint p; select set_config('application_name', 'y', true) --> (y)
 rollback to p; show application_name --> (x)
 rollback; show application_name --> (sqlgen)

@@ -31,6 +31,7 @@ type mode interface {
 type Identity struct {
 	User, Database string
 	Context        string // role, search_path and the like; pgpool mode ignores it
+	TimeZone       string // "" for UTC
 }
 
 // Entry is a result with its dependencies.

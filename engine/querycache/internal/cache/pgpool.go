@@ -32,7 +32,7 @@ func newPgpoolMode(m host.Machine, cfg *Config, results store.Store) *pgpoolMode
 
 // key concatenates its parts without separators, as pgpool-II does.
 func (p *pgpoolMode) key(id *Identity, query []byte) (key store.Key) {
-	sum := md5.Sum(slices.Concat([]byte(id.User), query, []byte(id.Database)))
+	sum := md5.Sum(slices.Concat([]byte(id.User), query, []byte(id.Database), []byte(id.TimeZone)))
 	copy(key[:], sum[:])
 	return key
 }

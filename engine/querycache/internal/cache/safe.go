@@ -26,6 +26,7 @@ func (s *safeMode) key(id *Identity, query []byte) store.Key {
 	c.Text(&id.User)
 	c.Text(&id.Database)
 	c.Text(&id.Context)
+	c.Text(&id.TimeZone)
 	c.Rest(&query)
 	s.scratch = c.Encoded()
 	return sha256.Sum256(s.scratch)

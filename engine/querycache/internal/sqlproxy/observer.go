@@ -90,7 +90,7 @@ func (o *observer) add(e event) {
 }
 
 // signature tells statements with the same text apart if they were prepared under
-// different table definitions. It is never empty.
+// different table definitions or time zones. It is never empty.
 func signature(st *sql.Statement) string {
 	b := binary.AppendUvarint(nil, uint64(len(st.Params)))
 	for _, param := range st.Params {
@@ -100,5 +100,5 @@ func signature(st *sql.Statement) string {
 		b = binary.AppendUvarint(b, uint64(column.Type))
 		b = append(append(b, column.Name...), 0)
 	}
-	return string(b)
+	return string(b) + st.Zone.StoredName()
 }

@@ -48,11 +48,24 @@ func (r *relay) handleResponse(frame pgwire.Frame) error {
 		r.finishResponse(frame[len(frame)-1])
 	case 'E':
 		r.response = response{failed: true}
+	case 'S':
+		r.response.capture = nil
+		r.noteSetting(frame.Body())
 	default: // a notice, for example, which a hit would not repeat
 		r.response.capture = nil
 	}
 	r.client.Write(frame)
 	return nil
+}
+
+// noteSetting follows the session's time zone in the ParameterStatus messages.
+func (r *relay) noteSetting(body []byte) {
+	if name, rest := cutName(body); string(name) == "TimeZone" {
+		value, _ := cutName(rest)
+		if r.session.TimeZone = string(value); r.session.TimeZone == "UTC" {
+			r.session.TimeZone = "" // the key of pgpool mode is then pgpool-II's
+		}
+	}
 }
 
 // finishResponse applies the server's report before the client learns that its request has ended.

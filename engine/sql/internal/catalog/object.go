@@ -62,6 +62,8 @@ type Object struct {
 	TableOptions
 
 	Source string `json:",omitempty"` // a view's query or a function's body
+	// Zone is the time zone of the session that created a view, in which its literals are read. "" is UTC.
+	Zone string `json:",omitempty"`
 	// Bindings says what each relation name in a view meant when the view was created.
 	Bindings map[string]Binding `json:",omitempty"`
 
@@ -106,6 +108,8 @@ type Column struct {
 	types.Column
 	NotNull bool   `json:",omitempty"`
 	Default string `json:",omitempty"`
+	// DefaultZone is to Default what Object.Zone is to a view.
+	DefaultZone string `json:",omitempty"`
 	// UnusableDefault says that Default came from a dump and is outside the subset. Only an INSERT that needs it fails.
 	UnusableDefault bool `json:",omitempty"`
 	// Sequence is the counter of a serial column that was created before sequences
@@ -128,7 +132,8 @@ type Index struct {
 // Check is a CHECK constraint.
 type Check struct {
 	Name, Expr string
-	NotValid   bool `json:",omitempty"` // older rows may violate it
+	Zone       string `json:",omitempty"` // as in Object
+	NotValid   bool   `json:",omitempty"` // older rows may violate it
 }
 
 // Action is what a foreign key does when a referenced row changes.

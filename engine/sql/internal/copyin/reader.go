@@ -14,6 +14,7 @@ import (
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 const (
@@ -24,6 +25,9 @@ const (
 // Reader decodes rows from a stream.
 type Reader struct {
 	Format
+	// Zone is the time zone of timestamps without an offset.
+	Zone *zone.Zone
+
 	in      *bufio.Reader
 	columns []types.Column
 	fields  [][]byte // of the current row; nil is NULL
@@ -76,7 +80,7 @@ func (r *Reader) Read(values []row.Value) error {
 		if values[i] = (row.Value{}); r.fields[i] == nil {
 			continue
 		}
-		if values[i], err = c.Type.Decode(r.fields[i], r.Binary); err == nil && c.Modifier.Length != 0 {
+		if values[i], err = c.Type.DecodeIn(r.Zone, r.fields[i], r.Binary); err == nil && c.Modifier.Length != 0 {
 			values[i], err = types.Fit(values[i], *c, types.Assignment)
 		}
 		if err != nil {

@@ -113,7 +113,7 @@ func (e *executor) alterColumn(a *alteration, column int, n *ast.AlterTableCmd) 
 			e.Unsupported("adding a column and changing its default in one statement")
 		}
 		if c.Default, c.Sequence, c.UnusableDefault = "", "", false; n.Def != nil {
-			c.Default = e.storedExpr(n.Def)
+			c.Default, c.DefaultZone = e.storedExpr(n.Def)
 		}
 	}
 }

@@ -39,7 +39,8 @@ func (e *executor) addConstraints(a *alteration, list []constraint) {
 			if len(columns) > 1 {
 				columns = nil
 			}
-			check := catalog.Check{Name: e.chooseName(a.table, c.Conname, columns, "check"), Expr: e.storedExpr(c.RawExpr), NotValid: c.SkipValidation}
+			check := catalog.Check{Name: e.chooseName(a.table, c.Conname, columns, "check"), NotValid: c.SkipValidation}
+			check.Expr, check.Zone = e.storedExpr(c.RawExpr)
 			a.table.Checks, a.recheck = append(a.table.Checks, check), true
 		case ast.ConstrType_CONSTR_FOREIGN:
 			foreign = append(foreign, c)

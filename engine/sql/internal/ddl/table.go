@@ -90,7 +90,7 @@ func (e *executor) addColumn(a *alteration, def *ast.ColumnDef) (rest []constrai
 			} else if n.Contype == ast.ConstrType_CONSTR_IDENTITY {
 				e.addIdentity(a.table, &c, n)
 			} else if e.Use(n, "Contype", "RawExpr") {
-				c.Default = e.storedExpr(n.RawExpr)
+				c.Default, c.DefaultZone = e.storedExpr(n.RawExpr)
 			}
 		case ast.ConstrType_CONSTR_ATTR_DEFERRABLE, ast.ConstrType_CONSTR_ATTR_DEFERRED, ast.ConstrType_CONSTR_ATTR_IMMEDIATE:
 			if last := len(rest) - 1; last >= 0 && rest[last].Contype == ast.ConstrType_CONSTR_FOREIGN && e.Use(n, "Contype") {
@@ -116,13 +116,13 @@ func (e *executor) requireByteOrder(collation []*ast.Node) {
 	}
 }
 
-// storedExpr returns the text of an expression. It is bound at the end of the statement.
-func (e *executor) storedExpr(expr *ast.Node) string {
+// storedExpr returns the text of an expression, and the time zone of its literals. It is bound at the end of the statement.
+func (e *executor) storedExpr(expr *ast.Node) (text, zoneName string) {
 	e.Skip(expr)
 	e.qualifyNames(expr)
 	text, err := syntax.FormatExpr(expr)
 	e.Check(err)
-	return text
+	return text, e.Context.Zone.StoredName()
 }
 
 func (e *executor) column(table *catalog.Object, name string) int {

@@ -37,6 +37,7 @@ func (e *executor) createView(n *ast.ViewStmt) {
 	if e.Check(e.names.RequireOwner(view)) {
 		view = e.names.Edit(view.ID)
 		view.Columns, view.Bindings, view.Unsupported = columns, plan.Bindings, ""
+		view.Zone = e.Context.Zone.StoredName()
 		e.qualifyNames(n.Query)
 		view.Source, err = syntax.FormatStored(n.Query)
 		e.Check(err)

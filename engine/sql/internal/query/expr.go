@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // expr is a typed expression. Op, args, slot and value describe it for planning.
@@ -21,6 +22,7 @@ type expr struct {
 	args     []*expr       // of a subquery: the outer columns that it uses
 	slot     int           // of opSlot, opAggregate and opSubquery; of opParam, its number
 	value    row.Value     // of opConst
+	zone     *zone.Zone    // of a string literal: in which it is read as a timestamptz
 	volatile bool          // it may differ between two evaluations for one row
 	anyOf    *arrayOperand // of "= ANY": args[0] is the equality with one element
 	size     int           // nodes, counting shared ones each time
@@ -34,6 +36,7 @@ const (
 	opAggregate = "aggregate"
 	opSubquery  = "subquery"
 	opElement   = "element" // of an array parameter or literal
+	opCast      = "cast"
 	opAnd       = "AND"
 	opOr        = "OR"
 )
@@ -102,6 +105,14 @@ func (e *expr) reads(s span) bool {
 // readsOutside reports whether e depends on any other slot.
 func (e *expr) readsOutside(s span) bool {
 	return e.reads(span{0, s.from}) || e.reads(span{s.to, math.MaxInt})
+}
+
+// localTime returns the date or timestamp that e casts to timestamptz, or else e.
+func (e *expr) localTime() *expr {
+	if e.op == opCast && e.Type == types.Timestamptz && types.CategoryOf(e.args[0].Type) == types.Time {
+		return e.args[0]
+	}
+	return e
 }
 
 // operands splits nested ANDs or nested ORs.
@@ -204,7 +215,9 @@ func (b *binder) literal(n *ast.A_Const) *expr {
 	case *ast.A_Const_Boolval:
 		return constant(types.Bool, row.NewBool(v.Boolval.Boolval))
 	case *ast.A_Const_Sval:
-		return constant(types.Unknown, row.NewText(v.Sval.Sval))
+		e := constant(types.Unknown, row.NewText(v.Sval.Sval))
+		e.zone = b.zone
+		return e
 	case *ast.A_Const_Fval:
 		for _, t := range [...]types.Type{types.Int4, types.Int8} {
 			if value, err := t.Decode([]byte(v.Fval.Fval), false); err == nil {
@@ -243,7 +256,7 @@ func (b *binder) coerce(e *expr, to types.Type) *expr {
 	case b.Err != nil:
 		return null()
 	case e.op == opConst && from == types.Unknown:
-		v, err := castValue(b.names.Catalog, e.value, from, to)
+		v, err := castValue(b.names.Catalog, e.zone, e.value, from, to)
 		if b.Check(err) && types.CategoryOf(to) != types.String { // strings share the literal's bytes
 			b.reserve(len(v.B))
 		}
@@ -253,20 +266,20 @@ func (b *binder) coerce(e *expr, to types.Type) *expr {
 			b.Fail(pgerr.AmbiguousParameter, "inconsistent types deduced for parameter $%d: %v and %v", e.slot+1, known, to)
 		}
 		b.plan.Params[e.slot] = to
-	case from == types.Varchar && to == types.Text, types.CategoryOf(from) == types.Time && (to == types.Timestamp || to == types.Timestamptz):
+	case from == types.Varchar && to == types.Text, from == types.Date && to == types.Timestamp:
 		// The value stays the same, so an index on the column still applies.
 	default:
-		objects := b.names.Catalog
-		return unary("cast", to, e, func(v row.Value) (row.Value, error) { return castValue(objects, v, from, to) })
+		objects, session := b.names.Catalog, b.plan.ctx
+		return unary(opCast, to, e, func(v row.Value) (row.Value, error) { return castValue(objects, session.Zone, v, from, to) })
 	}
 	relabeled := *e
 	relabeled.Type, relabeled.Modifier = to, types.Modifier{}
 	return &relabeled
 }
 
-// castValue is types.Cast for any target type, including an enum.
-func castValue(objects *catalog.Catalog, v row.Value, from, to types.Type) (row.Value, error) {
-	v, err := types.Cast(v, from, to)
+// castValue is types.CastIn for any target type, including an enum.
+func castValue(objects *catalog.Catalog, z *zone.Zone, v row.Value, from, to types.Type) (row.Value, error) {
+	v, err := types.CastIn(z, v, from, to)
 	if err != nil {
 		return v, err
 	}

@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // foreignKey enforces a foreign key with generated SQL, whose parameters are a key.
@@ -92,7 +93,7 @@ func (k *foreignKey) requireParent(x *execution, key []row.Value) {
 	// A cascade, trigger or later statement may have changed the row again since.
 	if x.runInternal("/* own key */"+k.findChild, k.childTypes, key, db.DefaultSnapshot) > 0 {
 		e := k.violation("insert or update", k.child)
-		e.Detail = fmt.Sprintf("Key %s is not present in table %q.", formatKey(k.Columns, k.childTypes, key), k.parent.Name)
+		e.Detail = fmt.Sprintf("Key %s is not present in table %q.", formatKey(x.Zone, k.Columns, k.childTypes, key), k.parent.Name)
 		x.Check(e)
 	}
 }
@@ -133,7 +134,7 @@ func (k *foreignKey) requireNoOrphans(x *execution, key []row.Value, action cata
 	exists := func(text string) bool { return x.runInternal(text, k.parentTypes, key, db.LatestSnapshot) > 0 }
 	if exists(k.findChild) && (action == catalog.Restrict || !exists(k.findParent)) {
 		e := k.violation("update or delete", k.parent)
-		e.Detail = fmt.Sprintf("Key %s is still referenced from table %q.", formatKey(k.ParentColumns, k.parentTypes, key), k.child.Name)
+		e.Detail = fmt.Sprintf("Key %s is still referenced from table %q.", formatKey(x.Zone, k.ParentColumns, k.parentTypes, key), k.child.Name)
 		x.Check(e)
 	}
 }
@@ -144,10 +145,10 @@ func (k *foreignKey) violation(operation string, table *catalog.Object) *pgerr.E
 	return e
 }
 
-func formatKey(names []string, keyTypes []types.Type, key []row.Value) string {
+func formatKey(z *zone.Zone, names []string, keyTypes []types.Type, key []row.Value) string {
 	var values []string
 	for i, v := range key {
-		values = append(values, string(keyTypes[i].Append(nil, v, false)))
+		values = append(values, string(keyTypes[i].AppendIn(z, nil, v, false)))
 	}
 	return "(" + strings.Join(names, ", ") + ")=(" + strings.Join(values, ", ") + ")"
 }

@@ -126,10 +126,10 @@ func (b *binder) expandView(view *catalog.Object, columns []types.Column) *relat
 	}
 	statement, err := syntax.ParseOne(view.Source)
 	b.Check(err)
-	outer, outerView, user, text := b.scope, b.view, b.names.User, b.text
-	b.scope, b.view, b.names.User, b.text = nil, view, view.Owner, ""
+	outer, outerView, user, text, outerZone := b.scope, b.view, b.names.User, b.text, b.zone
+	b.scope, b.view, b.names.User, b.text, b.zone = nil, view, view.Owner, "", b.storedZone(view.Zone)
 	q := b.query(statement.GetSelectStmt(), nil)
-	b.scope, b.view, b.names.User, b.text = outer, outerView, user, text
+	b.scope, b.view, b.names.User, b.text, b.zone = outer, outerView, user, text, outerZone
 	q.columns = columns
 	return q
 }

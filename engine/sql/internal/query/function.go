@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // implementation computes a function of arguments that are not NULL.
@@ -127,7 +128,7 @@ func sessionFunction(name string) []overload {
 	}
 	start := func(t types.Type) []overload {
 		return signature(t, func(x *execution, _ []row.Value) row.Value {
-			return x.checked(types.Cast(types.FromTime(x.Start), types.Timestamptz, t))
+			return x.checked(types.CastIn(x.Zone, types.FromTime(x.Start), types.Timestamptz, t))
 		})
 	}
 	switch name {
@@ -188,18 +189,27 @@ func sleep(x *execution, args []row.Value) row.Value {
 	return row.NewText("")
 }
 
-// timeFunction has AT TIME ZONE, which changes only the type because the zone must be UTC.
+// timeFunction has AT TIME ZONE.
 func timeFunction(name string) []overload {
 	if name != "timezone" {
 		return nil
 	}
-	relabel := func(x *execution, args []row.Value) row.Value {
-		if !strings.EqualFold(string(args[0].B), "utc") {
-			x.Unsupported("the time zone %.100q", args[0].B)
-		}
-		return args[1]
+
+	// The operand is usually the same for all rows, so its zone is loaded only when it changes.
+	operand, z := zone.UTC, (*zone.Zone)(nil)
+	convert := func(from, to types.Type) []overload {
+		return signature(to, func(x *execution, args []row.Value) row.Value {
+			if string(args[0].B) != operand {
+				loaded, err := zone.LoadOperand(string(args[0].B))
+				if !x.Check(err) {
+					return row.Value{}
+				}
+				operand, z = string(args[0].B), loaded
+			}
+			return x.checked(types.CastIn(z, args[1], from, to))
+		}, types.Text, from)
 	}
-	return slices.Concat(signature(types.Timestamp, relabel, types.Text, types.Timestamptz), signature(types.Timestamptz, relabel, types.Text, types.Timestamp))
+	return slices.Concat(convert(types.Timestamptz, types.Timestamp), convert(types.Timestamp, types.Timestamptz))
 }
 
 func numberFunction(name string) []overload {

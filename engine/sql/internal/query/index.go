@@ -28,7 +28,7 @@ func (s *source) restrictions(conditions []*expr) (list []restriction) {
 	for _, c := range conditions {
 		ops, ok := restrictionOperators[c.op]
 		for side := 0; side < 2 && ok && !c.volatile; side++ {
-			column, value := s.columnOf(c.args[side]), c.args[1-side]
+			column, value := s.columnOf(c.args[side].localTime()), c.args[1-side]
 			if column >= 0 && !value.reads(s.slots) && s.table.Columns[column].Indexable() && (c.op == "=" || s.sortsAsStored(column)) {
 				list = append(list, restriction{column, ops[side], value})
 			}
@@ -167,6 +167,12 @@ const maxSearchBytes = row.MaxKeyBytes/row.MaxKey - 16
 func (s *source) searchValue(x *execution, r *restriction) (v row.Value, ok bool) {
 	c := &s.table.Columns[r.column]
 	v = r.value.eval(x)
+	if r.value.Type == types.Timestamptz && c.Type != types.Timestamptz && !v.IsNull() {
+		if v, ok = types.LocalBound(v, x.Zone); !ok {
+			return row.Value{}, false
+		}
+	}
+
 	var err error
 	if types.IsInteger(c.Type) {
 		v, err = types.Cast(v, r.value.Type, c.Type)

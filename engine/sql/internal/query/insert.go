@@ -207,6 +207,7 @@ func (c *Context) BindCopy(n *ast.CopyStmt, open func(binary bool, columns int) 
 	input := &relation{columns: pick(columnsOf(w.table), columns), result: b.allocate(len(columns))}
 	input.node = &node{run: func(x *execution, emit func() bool) bool {
 		reader := copyin.NewReader(open(format.Binary, len(columns)), format, input.columns)
+		reader.Zone = x.Zone
 		for {
 			err := reader.Read(x.values(input.result))
 			if err == io.EOF {

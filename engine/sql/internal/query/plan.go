@@ -24,6 +24,7 @@ import (
 	"tornpage/engine/sql/internal/store"
 	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // Session is what a running statement needs from its session.
@@ -64,6 +65,7 @@ type Context struct {
 	Conn     *store.Conn
 	Database string
 	Names    catalog.Resolver
+	Zone     *zone.Zone
 	Level    db.Level
 	ReadOnly bool
 	Start    time.Time // of the transaction

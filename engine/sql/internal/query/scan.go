@@ -43,7 +43,8 @@ func (b *binder) planScan(s *source, conditions []*expr, options scanOptions) *s
 		return sc.index != nil && slices.ContainsFunc(sc.index.Columns, func(c row.IndexColumn) bool { return c.Column == column })
 	}
 	for _, r := range restrictions {
-		if !inIndex(r.column) && len(sc.predicates) < row.MaxColumns && (r.value.op == opConst || r.value.op == opParam) {
+		op := r.value.localTime().op
+		if !inIndex(r.column) && len(sc.predicates) < row.MaxColumns && (op == opConst || op == opParam) {
 			sc.predicates = append(sc.predicates, r)
 		}
 	}

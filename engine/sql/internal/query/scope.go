@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -11,6 +12,7 @@ import (
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // binder resolves the names and types of one statement.
@@ -20,6 +22,7 @@ type binder struct {
 	names        catalog.Resolver
 	scope        *scope
 	view         *catalog.Object // being expanded
+	zone         *zone.Zone      // in which the text being bound was written
 	text         string
 	inferParams  bool
 	noSubqueries string // the clause being bound, if it allows none
@@ -47,7 +50,14 @@ type scopeColumn struct {
 }
 
 func (c *Context) newBinder() *binder {
-	return &binder{plan: &Plan{ctx: c}, names: c.Names, scope: &scope{}}
+	return &binder{plan: &Plan{ctx: c}, names: c.Names, zone: c.Zone, scope: &scope{}}
+}
+
+// storedZone returns the time zone that the catalog names for a default, a constraint or a view.
+func (b *binder) storedZone(name string) *zone.Zone {
+	z, err := zone.Load(cmp.Or(name, zone.UTC))
+	b.Check(err)
+	return z
 }
 
 func (b *binder) allocate(count int) span {

@@ -156,7 +156,7 @@ func (b *binder) concat(args []*expr) *expr {
 		var s []byte
 		for _, arg := range args {
 			if v := arg.eval(x); !v.IsNull() && x.Check(checkLength(int64(len(s)+len(v.B)))) {
-				s = arg.Type.Append(s, v, false)
+				s = arg.Type.AppendIn(x.Zone, s, v, false)
 			}
 		}
 		return types.NewText(s)

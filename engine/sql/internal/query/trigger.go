@@ -210,9 +210,9 @@ func (t *triggerCall) evaluate(step *syntax.Step, to types.Column) row.Value {
 	}
 	v, from := values[0], columns[0].Type
 	if !v.IsNull() && !types.CanCast(from, to.Type, types.Assignment) {
-		v, from = types.NewText(from.Append(nil, v, false)), types.Text
+		v, from = types.NewText(from.AppendIn(t.Zone, nil, v, false)), types.Text
 	}
-	return t.checked(types.Fit(t.checked(castValue(t.Names.Catalog, v, from, to.Type)), to, types.Assignment))
+	return t.checked(types.Fit(t.checked(castValue(t.Names.Catalog, t.Zone, v, from, to.Type)), to, types.Assignment))
 }
 
 var placeholder = regexp.MustCompile(`%%?`)
@@ -231,7 +231,7 @@ func (t *triggerCall) raise(step *syntax.Step) {
 		if used++; used >= len(values) || values[used].IsNull() {
 			return []byte("<NULL>")
 		}
-		return columns[used].Type.Append(nil, values[used], false)
+		return columns[used].Type.AppendIn(t.Zone, nil, values[used], false)
 	})
 	switch {
 	case used != len(values)-1:

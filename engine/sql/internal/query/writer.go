@@ -82,13 +82,13 @@ func (b *binder) target(name *ast.RangeVar, event string, privilege catalog.Priv
 func (b *binder) newWriter(table *catalog.Object) *writer {
 	w := &writer{table: table, next: b.allocate(len(table.Columns))}
 	for _, check := range table.Checks {
-		w.checks = append(w.checks, b.boolean(b.storedExpr(check.Expr, "CHECK", columnsOf(table), w.next), "CHECK"))
+		w.checks = append(w.checks, b.boolean(b.storedExpr(check.Expr, check.Zone, "CHECK", columnsOf(table), w.next), "CHECK"))
 	}
 	return w
 }
 
 // storedExpr binds an expression from the catalog, which sees only the given columns.
-func (b *binder) storedExpr(source, clause string, columns []types.Column, slots span) *expr {
+func (b *binder) storedExpr(source, zoneName, clause string, columns []types.Column, slots span) *expr {
 	if !b.reserveTree(source) {
 		return null()
 	}
@@ -96,12 +96,12 @@ func (b *binder) storedExpr(source, clause string, columns []types.Column, slots
 	if !b.Check(err) {
 		return null()
 	}
-	outer, text := b.scope, b.text
-	b.scope, b.text, b.noSubqueries = &scope{}, "", clause
+	outer, text, outerZone := b.scope, b.text, b.zone
+	b.scope, b.text, b.zone, b.noSubqueries = &scope{}, "", b.storedZone(zoneName), clause
 	b.declare("", "", columns, slots.from)
 	e := b.scalar(n, clause)
 	b.Check(b.Finish(n))
-	b.scope, b.text, b.noSubqueries = outer, text, ""
+	b.scope, b.text, b.zone, b.noSubqueries = outer, text, outerZone, ""
 	return e
 }
 
@@ -111,7 +111,7 @@ func (b *binder) defaultValue(c *catalog.Column) *expr {
 		b.Unsupported("the default of column %q, %s,", c.Name, c.Default)
 		return null()
 	case c.Default != "":
-		return b.cast(b.storedExpr(c.Default, "DEFAULT", nil, span{}), c.Column, types.Assignment)
+		return b.cast(b.storedExpr(c.Default, c.DefaultZone, "DEFAULT", nil, span{}), c.Column, types.Assignment)
 	case c.Sequence == "":
 		return constant(c.Type, row.Value{})
 	}

@@ -26,10 +26,9 @@ type Config struct {
 	FillRandom func([]byte)
 	// AsyncCommit makes off the default of synchronous_commit.
 	AsyncCommit bool
-	// RemoteApply says that the storage makes commits wait until a standby shows them. It makes remote_apply the default.
-	RemoteApply bool
-	// RemoteWrite says that commits do not wait for the standby's sync. It makes remote_write the default.
-	RemoteWrite bool
+	// CommitLevel is the value of synchronous_commit that says what the storage makes commits wait for. "": on.
+	// It is the default, and sessions can choose only between it and off.
+	CommitLevel string
 	// MemoryLimit bounds the statements, prepared statements and portals of all sessions, in bytes. 0: 1 GiB.
 	MemoryLimit int
 

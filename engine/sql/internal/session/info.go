@@ -33,7 +33,7 @@ type Observer interface {
 // Observe sets the session's observer.
 func (s *Session) Observe(o Observer) { s.observer = o }
 
-// Context encodes the session state on which a query's result depends.
+// Context encodes the session state on which a query's result depends, besides the time zone.
 func (s *Session) Context() string {
 	names := &s.ctx.Names
 	return names.User + "\x00" + names.SearchPath + "\x00" + names.TempSchema

@@ -46,7 +46,6 @@ type Session struct {
 	reported                    settings
 	reportDue                   bool
 	timeout                     time.Duration
-	startupWarning              *pgerr.Error
 	savepointCount              uint64
 
 	// The running statement.
@@ -77,11 +76,9 @@ func (e *Engine) NewSession(user string, parameters map[string]string) (*Session
 }
 
 func (s *Session) open(user string, parameters map[string]string) error {
-	s.startup = settings{sessionUser: user}
+	s.startup = settings{sessionUser: user, synchronousCommit: s.engine.commitLevel()}
 	if s.engine.cfg.AsyncCommit {
 		s.startup[synchronousCommit] = "off"
-	} else if level := s.engine.commitLevel(); level != "on" {
-		s.startup[synchronousCommit] = level
 	}
 	if s.engine.replica {
 		s.startup["in_hot_standby"] = "on"
@@ -106,25 +103,16 @@ func (s *Session) open(user string, parameters map[string]string) error {
 	}
 	s.begin()
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
-		// JDBC always sends the zone of its JVM, and converts timestamps itself.
-		if err := s.set(name, parameters[name], false); strings.EqualFold(name, "TimeZone") && pgerr.Is(err, pgerr.FeatureNotSupported) {
-			s.startupWarning = pgerr.New(pgerr.Warning, "time zone %q is not supported; this session uses UTC", parameters[name]).WithSeverity("WARNING")
-		} else if err != nil {
+		if lower := strings.ToLower(name); lower == isolation || lower == readOnly {
+			return pgerr.Unsupported("%s as a startup parameter", lower).WithHint("Use default_" + lower + ".")
+		}
+		if err := s.set(name, parameters[name], false); err != nil {
 			return err
 		}
-	}
-	if warning := s.engine.commitLevelWarning(s.Setting(synchronousCommit)); warning != nil {
-		if s.startupWarning != nil {
-			warning.Message += "; " + s.startupWarning.Message
-		}
-		s.startupWarning = warning
 	}
 	s.startup = s.current
 	return s.commit()
 }
-
-// StartupWarning returns the warning about a startup parameter that was ignored, or nil.
-func (s *Session) StartupWarning() *pgerr.Error { return s.startupWarning }
 
 // Close rolls back and drops temporary tables. It blocks.
 func (s *Session) Close() {
@@ -159,7 +147,7 @@ func (s *Session) Query(text string, out Output) error {
 			out.Complete(tag)
 		}
 		s.standalone = len(trees) == 1 && !s.tx.active
-		st := newStatement(tree, text)
+		st := s.newStatement(tree, text)
 		if tag, err = s.execute(st, nil, out); err != nil {
 			return err
 		}

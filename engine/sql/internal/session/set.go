@@ -118,9 +118,7 @@ func (s *Session) set(name, value string, local bool) error {
 			err = s.mayBecome(s.current[sessionUser], value)
 		}
 	case synchronousCommit:
-		if warning := s.engine.commitLevelWarning(value); warning != nil {
-			s.ctx.Notice(warning)
-		}
+		err = s.engine.checkCommitLevel(value)
 	}
 	if err != nil {
 		return err

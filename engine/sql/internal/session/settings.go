@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"tornpage/engine/sql/internal/catalog"
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // settings holds the values that were set, by lower-case name. It is copied on write.
@@ -27,36 +29,20 @@ const (
 	readOnly    = "transaction_read_only"
 
 	synchronousCommit = "synchronous_commit"
-	remoteApply       = "remote_apply"
-	remoteWrite       = "remote_write"
+	timeZone          = "timezone"
 )
 
 // commitLevel returns what the storage makes synchronous commits wait for.
-func (e *Engine) commitLevel() string {
-	switch {
-	case e.cfg.RemoteApply:
-		return remoteApply
-	case e.cfg.RemoteWrite:
-		return remoteWrite
-	}
-	return "on"
-}
+func (e *Engine) commitLevel() string { return cmp.Or(e.cfg.CommitLevel, "on") }
 
-// commitLevelWarning returns the warning for a session that sets a level of synchronous_commit which has no effect, or nil.
+// checkCommitLevel refuses a level of synchronous_commit that would not be in force.
 // The storage decides for all synchronous commits what they wait for.
-func (e *Engine) commitLevelWarning(level string) *pgerr.Error {
-	actual := e.commitLevel()
-	if level == "off" || level == actual || level == remoteWrite && actual == "on" {
+func (e *Engine) checkCommitLevel(level string) error {
+	if level == "off" || level == e.commitLevel() {
 		return nil
 	}
-
-	hint := "Its commits still wait for any synchronous standby. Only off makes them wait less."
-	if level == "on" && actual == remoteWrite {
-		hint = "Its commits do not wait for the standby's sync, because the server runs with the setting synchronous-commit=remote_write."
-	} else if level == remoteApply {
-		hint = "A replica may not show this session's commits yet, unless the design streaming runs with the setting synchronous-commit=remote_apply."
-	}
-	return pgerr.New(pgerr.Warning, "synchronous_commit = %s acts as %s when a session sets it", level, actual).WithSeverity("WARNING").WithHint(hint)
+	return pgerr.Unsupported("synchronous_commit = %s", level).
+		WithHint("A session can choose only off or this server's level, which is " + e.commitLevel() + ".")
 }
 
 // parameter defines a setting.
@@ -72,11 +58,10 @@ type parameter struct {
 	reported bool
 }
 
-const (
-	isolationLevels = "read committed|read uncommitted|repeatable read"
-	utcNames        = "utc|etc/utc|uct|etc/uct|universal|etc/universal|zulu|etc/zulu|gmt|etc/gmt|gmt0|gmt+0|gmt-0|utc0|0|+00|+00:00"
-)
+const isolationLevels = "read committed|read uncommitted|repeatable read"
 
+// parameters has all the settings. Every accepted value is honoured, unless the SQL
+// reference lists the setting under "Settings without effect" with the reason.
 var parameters = [...]parameter{
 	{name: "application_name", accepted: "*", spell: spellName, reported: true},
 	{name: "array_nulls", initial: "on", accepted: "on", spell: spellBool},
@@ -116,7 +101,7 @@ var parameters = [...]parameter{
 	{name: "standard_conforming_strings", initial: "on", accepted: "on", spell: spellBool, reported: true},
 	{name: "statement_timeout", initial: "0", accepted: "*", spell: spellTimeout},
 	{name: synchronousCommit, initial: "on", accepted: "on|off|local|remote_write|remote_apply", spell: spellCommitLevel},
-	{name: "TimeZone", initial: "UTC", accepted: utcNames, synonyms: true, reported: true},
+	{name: "TimeZone", initial: zone.UTC, accepted: "*", spell: spellZone, reported: true},
 	{name: "timezone_abbreviations", initial: "Default", accepted: "default", synonyms: true},
 	{name: isolation, initial: "read committed", accepted: isolationLevels},
 	{name: readOnly, initial: "off", accepted: "on|off", spell: spellBool},
@@ -182,11 +167,17 @@ func (s *Session) useSettings(m settings) {
 	if s.timeout = 0; m["statement_timeout"] != "" {
 		s.timeout, _ = parseTimeout(m["statement_timeout"])
 	}
+	if name := cmp.Or(m[timeZone], zone.UTC); name != s.ctx.Zone.Name() {
+		s.ctx.Zone, _ = zone.Load(name) // spellZone has checked it
+	}
 	s.ctx.Names.SearchPath = s.Setting("search_path")
 	if s.ctx.Names.User = s.Setting("role"); s.ctx.Names.User == "none" {
 		s.ctx.Names.User = m[sessionUser]
 	}
 }
+
+// Zone returns the time zone in which the session's values are read and written as text.
+func (s *Session) Zone() *zone.Zone { return s.ctx.Zone }
 
 // Setting returns what SHOW would, or "" for an unknown name.
 func (s *Session) Setting(name string) string {

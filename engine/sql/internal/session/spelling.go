@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 func onOff(on bool) string {
@@ -23,10 +24,15 @@ func spellBool(value string) (string, bool) {
 }
 
 func spellCommitLevel(value string) (string, bool) {
-	if lower := strings.ToLower(value); lower == "local" || lower == "remote_write" || lower == remoteApply {
+	if lower := strings.ToLower(value); lower == "local" || lower == "remote_write" || lower == "remote_apply" {
 		return lower, true
 	}
 	return spellBool(value)
+}
+
+func spellZone(value string) (string, bool) {
+	z, err := zone.LoadSetting(value)
+	return z.Name(), err == nil
 }
 
 // spellName truncates a value to the length of an identifier and hides bytes that are not printable ASCII.

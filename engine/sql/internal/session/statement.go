@@ -16,6 +16,7 @@ import (
 	"tornpage/engine/sql/internal/query"
 	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
+	"tornpage/engine/sql/internal/zone"
 )
 
 const maxStatements = 10_000 // prepared in one session
@@ -25,6 +26,8 @@ type Statement struct {
 	Params  []types.Type
 	Columns []types.Column // nil if it returns no rows
 	Info    Info
+	// Zone is the time zone in which its literals are read, even after the session's has changed.
+	Zone *zone.Zone
 
 	node     syntax.Message
 	text     string
@@ -39,12 +42,12 @@ type Statement struct {
 	pins      int // its name and its portals
 }
 
-func newStatement(raw *ast.RawStmt, text string) *Statement {
+func (s *Session) newStatement(raw *ast.RawStmt, text string) *Statement {
 	tree, own := raw.Stmt, text[raw.StmtLocation:]
 	if raw.StmtLen > 0 {
 		own = own[:raw.StmtLen]
 	}
-	st := &Statement{node: syntax.Unwrap(tree), text: text, Info: Info{Tree: tree, Volatile: true}}
+	st := &Statement{Zone: s.ctx.Zone, node: syntax.Unwrap(tree), text: text, Info: Info{Tree: tree, Volatile: true}}
 	switch n := st.node.(type) {
 	case nil:
 	case *ast.SelectStmt:
@@ -118,7 +121,7 @@ func (s *Session) prepare(text string, params []types.Type) (*Statement, error) 
 	if len(trees) > 1 {
 		return nil, pgerr.New(pgerr.SyntaxError, "cannot insert multiple commands into a prepared statement")
 	}
-	st := newStatement(trees[0], text)
+	st := s.newStatement(trees[0], text)
 	for _, t := range params {
 		if t = cmp.Or(t, types.Unknown); t != types.Unknown && types.Storage(t) == 0 {
 			return nil, pgerr.Unsupported("the parameter type with OID %d", uint32(t))
@@ -154,6 +157,9 @@ func (s *Session) Deallocate(name string) {
 }
 
 func (s *Session) bind(st *Statement, inferParams bool) (err error) {
+	defer func(current *zone.Zone) { s.ctx.Zone = current }(s.ctx.Zone)
+	s.ctx.Zone = st.Zone
+
 	var plan *query.Plan
 	mark := s.ctx.Memory.Statement()
 	switch n := st.node.(type) {

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // Arrays exist only as the operand of ANY and ALL. They have one dimension, and are
@@ -66,14 +67,15 @@ const (
 // arrayDecoder reads an array from rest and packs its elements for Elements.
 type arrayDecoder struct {
 	pgerr.First
+	zone         *zone.Zone
 	element      Type
 	binaryFormat bool
 	rest, packed []byte
 	count        int
 }
 
-func decodeArray(element Type, data []byte, binaryFormat bool) (row.Value, error) {
-	d := arrayDecoder{element: element, binaryFormat: binaryFormat, rest: data}
+func decodeArray(z *zone.Zone, element Type, data []byte, binaryFormat bool) (row.Value, error) {
+	d := arrayDecoder{zone: z, element: element, binaryFormat: binaryFormat, rest: data}
 	if binaryFormat {
 		d.readBinary()
 	} else if d.Check(CheckEncoding(data)) && !d.readText() {
@@ -88,7 +90,7 @@ func (d *arrayDecoder) add(field []byte, null bool) {
 		d.Fail(pgerr.LimitExceeded, "an array can have at most %d elements and %d MiB", maxElements, maxArrayBytes>>20)
 	} else if !null {
 		var err error
-		v, err = d.element.Decode(field, d.binaryFormat)
+		v, err = d.element.DecodeIn(d.zone, field, d.binaryFormat)
 		d.Check(err)
 	}
 	d.packed = binary.BigEndian.AppendUint64(append(d.packed, byte(v.Kind)), uint64(v.N))

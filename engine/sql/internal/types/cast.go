@@ -10,6 +10,7 @@ import (
 
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // Coercion is the context of a cast. Each allows the casts of those before it.
@@ -36,8 +37,11 @@ func CanCast(from, to Type, context Coercion) bool {
 	return false
 }
 
-// Cast converts a value between types that CanCast allows.
-func Cast(v row.Value, from, to Type) (row.Value, error) {
+// Cast is CastIn for UTC.
+func Cast(v row.Value, from, to Type) (row.Value, error) { return CastIn(nil, v, from, to) }
+
+// CastIn converts a value between types that CanCast allows, in a time zone.
+func CastIn(z *zone.Zone, v row.Value, from, to Type) (row.Value, error) {
 	switch {
 	case from == to || v.IsNull():
 		return v, nil
@@ -46,14 +50,22 @@ func Cast(v row.Value, from, to Type) (row.Value, error) {
 	case from == Char && CategoryOf(to) == String:
 		return to.Decode(bytes.TrimRight(v.B, " "), false)
 	case from == Text || from == Char || from == Varchar || from == Unknown:
-		return to.Decode(v.B, false)
+		return to.DecodeIn(z, v.B, false)
 	case from == Bool:
 		return to.Decode(strconv.AppendBool(nil, v.N != 0), false)
 	case to == Bool:
 		return row.NewBool(v.N != 0), nil
+	case to == Timestamptz:
+		return toInstant(v, z), nil
+	case from == Timestamptz && CategoryOf(to) == Time:
+		local, err := newTimestamp(toLocal(v, z).N)
+		if err != nil {
+			return local, err
+		}
+		return Cast(local, Timestamp, to)
 	case to == Date:
 		return row.NewTimestamp(v.N - (v.N%Day+Day)%Day), nil
-	case to == Timestamp || to == Timestamptz:
+	case to == Timestamp:
 		return v, nil
 	case IsInteger(to):
 		return roundToInteger(v, from, to)
@@ -70,7 +82,7 @@ func Cast(v row.Value, from, to Type) (row.Value, error) {
 	case to == Float8 && from != Numeric:
 		return NewFloat(float64(v.N)), nil
 	}
-	return to.Decode(from.Append(nil, v, false), false)
+	return to.Decode(from.AppendIn(z, nil, v, false), false)
 }
 
 func roundToInteger(v row.Value, from, to Type) (row.Value, error) {

@@ -12,10 +12,16 @@ import (
 
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
+	"tornpage/engine/sql/internal/zone"
 )
 
-// Append appends a value that is not NULL in the text or binary format.
+// Append is AppendIn for UTC.
 func (t Type) Append(dst []byte, v row.Value, binaryFormat bool) []byte {
+	return t.AppendIn(nil, dst, v, binaryFormat)
+}
+
+// AppendIn appends a value that is not NULL in the text or binary format, for a session in a time zone.
+func (t Type) AppendIn(z *zone.Zone, dst []byte, v row.Value, binaryFormat bool) []byte {
 	if binaryFormat {
 		return t.appendBinary(dst, v)
 	}
@@ -37,7 +43,7 @@ func (t Type) Append(dst []byte, v row.Value, binaryFormat bool) []byte {
 	case Numeric:
 		return append(dst, Decimal(v).StringFixed(Scale(v))...)
 	case Date, Timestamp, Timestamptz:
-		return appendTime(dst, t, v)
+		return appendTime(dst, t, v, z)
 	}
 	return append(dst, v.B...)
 }
@@ -68,10 +74,15 @@ func (t Type) appendBinary(dst []byte, v row.Value) []byte {
 	return append(dst, v.B...)
 }
 
-// Decode reads a value that is not NULL. The result may point into data.
+// Decode is DecodeIn for UTC.
 func (t Type) Decode(data []byte, binaryFormat bool) (row.Value, error) {
+	return t.DecodeIn(nil, data, binaryFormat)
+}
+
+// DecodeIn reads a value that is not NULL, for a session in a time zone. The result may point into data.
+func (t Type) DecodeIn(z *zone.Zone, data []byte, binaryFormat bool) (row.Value, error) {
 	if element := ElementOf(t); element != 0 {
-		return decodeArray(element, data, binaryFormat)
+		return decodeArray(z, element, data, binaryFormat)
 	}
 	if binaryFormat {
 		return t.decodeBinary(data)
@@ -107,7 +118,7 @@ func (t Type) Decode(data []byte, binaryFormat bool) (row.Value, error) {
 	case Bytea:
 		return parseBytea(data)
 	case Date, Timestamp, Timestamptz:
-		return parseTime(t, string(trimmed))
+		return parseTime(t, string(trimmed), z)
 	case Char:
 		return row.Value{Kind: row.Char, B: data}, nil
 	}

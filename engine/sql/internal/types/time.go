@@ -9,6 +9,7 @@ import (
 
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
+	"tornpage/engine/sql/internal/zone"
 )
 
 // Day is the length of a day. Dates and timestamps count microseconds since 2000-01-01 UTC.
@@ -50,20 +51,51 @@ func roundTimestamp(v row.Value, digits int) (row.Value, error) {
 	return newTimestamp((v.N + unit/2) / unit * unit)
 }
 
-func appendTime(dst []byte, t Type, v row.Value) []byte {
-	if t == Date {
+func offsetAt(z *zone.Zone, micros int64) int64 {
+	return z.Offset(toTime(row.NewTimestamp(micros))).Microseconds()
+}
+
+// toLocal returns what the clocks of a zone read at an instant.
+func toLocal(instant row.Value, z *zone.Zone) row.Value {
+	return row.NewTimestamp(instant.N + offsetAt(z, instant.N))
+}
+
+// toInstant returns when the clocks of a zone read a local time. As in PostgreSQL, a time
+// that they skip has the offset from before the change, and one that they repeat the offset from after it.
+func toInstant(local row.Value, z *zone.Zone) row.Value {
+	offset := offsetAt(z, local.N+Day)
+	if offsetAt(z, local.N-offset) != offset {
+		offset = offsetAt(z, local.N-Day)
+	}
+	return row.NewTimestamp(local.N - offset)
+}
+
+// LocalBound returns a local time that compares with all others as the instant compares with
+// their instants. There is none if the clocks change at about that time.
+func LocalBound(instant row.Value, z *zone.Zone) (local row.Value, ok bool) {
+	return toLocal(instant, z), offsetAt(z, instant.N-Day) == offsetAt(z, instant.N+Day)
+}
+
+func appendTime(dst []byte, t Type, v row.Value, z *zone.Zone) []byte {
+	const layout = time.DateTime + ".999999"
+	switch t {
+	case Date:
 		return toTime(v).AppendFormat(dst, time.DateOnly)
+	case Timestamp:
+		return toTime(v).AppendFormat(dst, layout)
 	}
-	dst = toTime(v).AppendFormat(dst, time.DateTime+".999999")
-	if t == Timestamptz {
-		dst = append(dst, "+00"...)
+
+	offset := z.Offset(toTime(v))
+	local, era := toTime(v).Add(offset), ""
+	if local.Year() == 0 { // the first hours of the year 1, west of Greenwich
+		local, era = local.AddDate(1, 0, 0), " BC"
 	}
-	return dst
+	return append(zone.AppendOffset(local.AppendFormat(dst, layout), offset), era...)
 }
 
 var timePattern = regexp.MustCompile(`(?i)^(\d{4})-(\d\d?)-(\d\d?)` + // date
 	`(?:(?:T| +)(\d\d?):(\d\d?)(?::(\d\d?)(\.\d*)?)?(?: *([AP]M))?)?` + // time
-	` *(?:Z|UTC|GMT|([+-])(\d\d?)(?::?(\d\d)(?::(\d\d))?)?)?$`) // zone
+	` *(Z|UTC|GMT|([+-])(\d\d?)(?::?(\d\d)(?::(\d\d))?)?)?$`) // zone
 
 var (
 	// otherDate matches a date in one of otherDateLayouts, and the rest of the input.
@@ -85,7 +117,7 @@ func isoDate(text string) string {
 	return text
 }
 
-func parseTime(t Type, text string) (row.Value, error) {
+func parseTime(t Type, text string, z *zone.Zone) (row.Value, error) {
 	match := timePattern.FindStringSubmatch(text)
 	if match == nil {
 		match = timePattern.FindStringSubmatch(isoDate(text))
@@ -113,16 +145,18 @@ func parseTime(t Type, text string) (row.Value, error) {
 	if int(date.Month()) != field(2) || clock > Day || field(5) > 59 || field(6) > 60 || match[8] != "" && field(4) > 12 {
 		return row.Value{}, pgerr.New(pgerr.DatetimeOverflow, "date/time field value out of range: %q", text)
 	}
-	if field(10) > 15 || field(11) > 59 || field(12) > 59 {
+	if field(11) > 15 || field(12) > 59 || field(13) > 59 {
 		return row.Value{}, pgerr.New(pgerr.InvalidZoneOffset, "time zone displacement out of range: %q", text)
 	}
 	switch {
 	case t == Date:
 		clock = 0
-	case t == Timestamptz && match[9] == "-":
-		clock += seconds(10)
+	case t == Timestamptz && match[9] == "":
+		return newTimestamp(toInstant(row.NewTimestamp(FromTime(date).N+clock), z).N)
+	case t == Timestamptz && match[10] == "-":
+		clock += seconds(11)
 	case t == Timestamptz:
-		clock -= seconds(10)
+		clock -= seconds(11)
 	}
 	return newTimestamp(FromTime(date).N + clock)
 }

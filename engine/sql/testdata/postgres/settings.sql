@@ -55,5 +55,5 @@ rollback --> ROLLBACK
 
 -- Commit levels.
 set synchronous_commit = 0; show synchronous_commit --> (off)
-set synchronous_commit = 'Remote_Write'; show synchronous_commit --> (remote_write)
+set synchronous_commit = 'True'; show synchronous_commit --> (on)
 set synchronous_commit = sometimes --> ERROR 22023

@@ -69,7 +69,8 @@ create trigger g after update of v on t for each row execute function f() --> ER
 create trigger g after update on t for each row when (new.v > 0) execute function f() --> ERROR 0A000 WHEN in CREATE TRIGGER is not supported
 create trigger g after update on t execute function f() --> ERROR 0A000 a trigger FOR EACH STATEMENT is not supported
 create trigger g before update on t for each row execute function f(); update t set v = 2 --> ERROR 0A000 a BEFORE UPDATE trigger that updates or deletes rows of its own table is not supported
-set timezone = 'Asia/Tokyo' --> ERROR 0A000 TimeZone = Asia/Tokyo is not supported
+select now() at time zone 'JST' --> ERROR 0A000 the time zone "JST" is not supported
+set timezone = 'CET-1CEST,M3.5.0,M10.5.0/3' --> ERROR 22023 invalid value for parameter "TimeZone": "CET-1CEST,M3.5.0,M10.5.0/3"
 set work_mem = '1GB' --> ERROR 0A000 the configuration parameter "work_mem" is not supported
 listen x --> ERROR 0A000 LISTEN is not supported
 commit and chain --> ERROR 0A000 AND CHAIN is not supported

@@ -16,7 +16,7 @@ public class Jdbc {
             insert.addBatch();
             insert.executeBatch();
             c.commit();
-            PreparedStatement select = c.prepareStatement("SELECT at, local, day FROM jdbc WHERE at = ?");
+            PreparedStatement select = c.prepareStatement("SELECT at, local, day FROM jdbc WHERE at = ? AND at = local AND at::date = day");
             select.setFetchSize(1);
             select.setTimestamp(1, at);
             int equal = 0;
