@@ -17,6 +17,9 @@ type Watch struct {
 	Heartbeat, Silence time.Duration
 	// Ping asks the other side for a sign of life; nil: this side answers only.
 	Ping func()
+	// Busy, if set, reports that this side is blocked elsewhere, as a process that waits
+	// for its disk is. It then neither asks nor counts the time as the other side's silence.
+	Busy func() bool
 	// Take gets each message, as a handler; b is valid until it returns. An error
 	// ends the connection: both sides begin again from what they know.
 	Take func(b []byte) error
@@ -57,6 +60,8 @@ func (w *Watch) beat() {
 	switch {
 	case w.Over:
 		return
+	case w.Busy != nil && w.Busy():
+		w.heard = w.M.Now()
 	case w.M.Now()-w.heard > w.Silence:
 		w.M.Mark(w.Name + ".silent")
 		w.End()

@@ -136,7 +136,7 @@
 //   - Every checkpoint record starts a restartpoint. PostgreSQL waits for the standby's own
 //     checkpoint_timeout or max_wal_size.
 //   - Config.Retry applies only once a standby has streamed, as if it had been started after its writer.
-//   - Only the standby sends heartbeats, and timeouts are noticed at the next one.
+//   - Only the standby sends heartbeats, while it does not wait for its WAL disk. Timeouts are noticed at the next one.
 //   - Streaming resumes after the last whole record, whose CRC shows the writer that the two logs agree.
 //     PostgreSQL fetches the current segment again from its beginning.
 //

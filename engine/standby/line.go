@@ -14,6 +14,7 @@ type line struct {
 	link
 	queue   []message
 	arrived *host.Cond
+	waiting bool   // that task waits for a message, and not for its disk
 	taken   uint64 // bytes of bodies that were dealt with
 }
 
@@ -39,8 +40,10 @@ func (f *Follower) dial() (*line, error) {
 // next blocks for the next message; false: the line has ended.
 func (l *line) next() (m message, ok bool) {
 	for len(l.queue) == 0 && !l.Over {
+		l.waiting = true
 		l.arrived.Wait()
 	}
+	l.waiting = false
 	if l.Over {
 		return m, false
 	}

@@ -57,11 +57,11 @@ func (f *Follower) awaitRetry() {
 	f.nextRetry = f.m.Now() + f.cfg.Retry
 }
 
-// promptReport is how long the first report on a connection may be left to the heartbeat.
-const promptReport = 100 * time.Millisecond
-
 // follow goes on from where the log here ends, until the line does.
 func (f *Follower) follow(l *line) error {
+	// PostgreSQL's WAL receiver is one process, so it sends nothing while it waits for its disk.
+	l.Busy = func() bool { return !l.waiting }
+
 	end := f.copy.End()
 	head := make([]byte, end.End-wal.PageStart(end.End))
 	log := f.copy.Log()
@@ -87,7 +87,7 @@ func (f *Follower) follow(l *line) error {
 		switch m.kind {
 		case msgStarted:
 			err = f.started(&m)
-			if f.fine && f.cfg.Heartbeat > promptReport { // commits may wait for WAL whose report was lost
+			if f.fine { // commits may wait for WAL whose report was lost
 				f.report(l)
 			}
 		case msgRefused:
