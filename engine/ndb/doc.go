@@ -52,6 +52,7 @@
 //	The survivors                                Result
 //	lack a node group                            They shut down.
 //	include a whole node group                   They continue.
+//	have no management node configured           They continue, which can break every rule.
 //	are fewer than half of the previous members  They shut down.
 //	are more than half                           They continue.
 //	are exactly half                             The first half to ask the arbitrator continues.

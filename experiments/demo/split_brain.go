@@ -23,12 +23,12 @@ var splitBrain = Demo{
 		{"arbitrator", "a small server outside both zones that holds no data"},
 	},
 	Takeaway: "A half cannot tell a partition from the other half's crash. An arbitrator in a third place lets exactly one continue. " +
-		"Without one, both must stop.",
+		"Without one, both continue, and their data diverges.",
 	variants: splitBrainVariants,
 	explain:  explainSplitBrain,
 }
 
-var splitBrainVariants = []variant{{label: "with an arbitrator"}, {label: "without one", settings: "ndb.mgm-nodes=0"}}
+var splitBrainVariants = []variant{{label: "with an arbitrator"}, {label: "without one", settings: "ndb.mgm-nodes=0", mayFail: true}}
 
 func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 	const with, without = 0, 1
@@ -39,14 +39,14 @@ func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 	}
 	winner, dataNodes := winners[0], slices.Concat(winners, losers)
 	granted, stopped := r.Marks("mgm1", "arbitrator.granted").Next(cut.From), lastMark(r, "ndb.shut-down", cut.From, losers)
-	allStopped := lastMark(runs[without], "ndb.shut-down", cut.From, dataNodes)
+	split := lastMark(runs[without], "ndb.view-installed", cut.From, dataNodes)
 	switch {
 	case max(granted, stopped) > cut.To || len(r.Marks(winner, "ndb.shut-down")) > 0:
 		return Figure{}, nil, errors.New("the arbitrator did not choose exactly one half")
 	case len(r.Commits.Between(granted, cut.To)) == 0:
 		return Figure{}, nil, errors.New("the winning half committed nothing")
-	case allStopped > cut.To || len(runs[without].Commits.Between(cut.From+settleTime, cut.To)) > 0:
-		return Figure{}, nil, errors.New("commits continued without an arbitrator")
+	case split > cut.To || runs[without].Result.Green():
+		return Figure{}, nil, errors.New("the cluster without an arbitrator did not split")
 	}
 
 	f := timeFigure("Cluster membership with an arbitrator, and commits", 0, r.WorkloadEnd)
@@ -70,8 +70,8 @@ func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 		stepf(with, cut.To-1, commitsView(r, cut.From, cut.To), "After the pause the winner works alone. During the partition, %d transactions commit.", len(r.Commits.Between(cut.From, cut.To))),
 		stepf(with, rejoined, clusterView(all...).since(rejoined-settleTime).note("rows copied", losers...), "The link returns. The losers copy their rows from the winners, and rejoin."),
 		stepf(without, cut.From+settleTime, clusterView(dataNodes...), "Now the same link fails in a cluster without an arbitrator.").
-			ask("Without an arbitrator, which half goes on?", 2, "Both", "Exactly one", "Neither"),
-		stepf(without, allStopped, clusterView(dataNodes...).note("shuts down", dataNodes...), "Neither half can rule out that the other goes on, so both shut down."),
+			ask("Without an arbitrator, which half goes on?", 0, "Both", "Exactly one", "Neither"),
+		stepf(without, split, clusterView(dataNodes...).note("goes on", dataNodes...), "Each half takes the other for dead, so both go on. Neither half sees the other's writes."),
 	}, nil
 }
 

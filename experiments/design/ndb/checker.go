@@ -164,7 +164,11 @@ func (c *checker) installed(node ndb.NodeID, view ndb.View, digests iter.Seq[ndb
 func (c *checker) activated(view ndb.View) {
 	restarted := view.ID.Generation() != c.view.ID.Generation()
 	if !restarted && view.Active&c.heirs == 0 && view.ID >= c.view.ID {
-		c.report(checkPartition, "both %v and %v continued as the cluster", c.cfg.NamesOf(c.view.Active), c.cfg.NamesOf(view.Active))
+		why := ""
+		if len(c.cfg.ManagementNodes) == 0 {
+			why = " (a split brain), because arbitration is off without a management node, as in MySQL Cluster"
+		}
+		c.report(checkPartition, "both %v and %v continued as the cluster%s", c.cfg.NamesOf(c.view.Active), c.cfg.NamesOf(view.Active), why)
 	}
 	if view.ID <= c.view.ID { // a president that was paused; it must not serve
 		return

@@ -177,7 +177,10 @@ func (c *checker) checkSurvivors(president ndb.NodeID, next *ndb.View) {
 		complete, whole = complete && count > 0, whole || count == c.cfg.Replicas
 	}
 	lead := 2*next.Active.Len() - n.view.Active.Len()
-	if !complete || !whole && (lead < 0 || lead == 0 && n.arbitrated != next.ID) {
+	mayHaveRival := !whole && (lead < 0 || lead == 0 && n.arbitrated != next.ID)
+
+	// Without arbitration a possible rival breaks no survival rule. A real one fails checker.activated.
+	if !complete || mayHaveRival && len(c.cfg.ManagementNodes) > 0 {
 		c.report(checkPartition, "%v of %v continued, but they lack a node group, or have neither a whole group, a majority nor the arbitrator's consent",
 			c.cfg.NamesOf(next.Active), c.cfg.NamesOf(n.view.Active))
 	}

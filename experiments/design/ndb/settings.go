@@ -58,7 +58,7 @@ func readSettings(v *scenario.Values) (s settings) {
 	}
 	c.DataNodes = numbered("d", groups*c.Replicas)
 	c.SQLNodes = sqlNodes(int(v.Config("ndb.sql-nodes", "SQL nodes: db, sql2, sql3, ...").Sometimes("3").Runtime().Int(2, 1, 64)))
-	c.ManagementNodes = numbered("mgm", int(v.Config("ndb.mgm-nodes", "management nodes, one of which arbitrates").Draw("2", "1").Runtime().Int(1, 0, 4)))
+	c.ManagementNodes = numbered("mgm", int(v.Config("ndb.mgm-nodes", "management nodes, one of which arbitrates; 0 allows a split brain").Draw("2", "1").Runtime().Int(1, 0, 4)))
 	s.zones = int(v.Config("ndb.zones", "zones that the replicas of a group are spread over").Sometimes("1", "2").Measured("1").Runtime().Int(3, 1, 3))
 	s.restartDelay = v.Config("ndb.restart", "delay before a node that shut itself down starts again; 0: only when the faults end").
 		In(scenario.Checked).Draw("10ms", "100ms", "0s").Duration(0, 0, day)

@@ -71,6 +71,8 @@ func (n *node) checkSurvival() {
 	switch {
 	case rule == proto.GroupWhole || rule == proto.Majority:
 		n.sendInstall()
+	case rule != proto.GroupLost && len(n.cfg.ManagementNodes) == 0: // MySQL then turns arbitration off
+		n.sendInstall()
 	case rule != proto.Tie:
 		n.shutDown(rule.String())
 	case n.view.Arbitrator == proto.Arbitrator{}:
