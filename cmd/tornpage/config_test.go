@@ -59,21 +59,31 @@ func TestSetTakesWhatAFileTakes(t *testing.T) {
 		require.NotContains(t, stderr, "ignored", flags)
 	}
 
-	_, stderr := expectExit(t, app.ExitClean, command+"--set work_mem=64MB --set wal_level=logical --set effective_cache_size=4GB")
+	_, stderr := expectExit(t, app.ExitClean, command+"--set work_mem=64MB --set wal_level=replica --set effective_cache_size=4GB")
 	require.Contains(t, stderr, "--set: ignored 3 parameters")
 }
 
-func TestFsyncOffIsPartOfEveryVerdict(t *testing.T) {
+func TestTimeoutThatARunReachesIsRefused(t *testing.T) {
 	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
-	const command = "study local/tpcb --seeds 1 --crashes 1 --set keys=100 --warmup 0s --duration 5ms --set fsync=off --resume journal "
+	const command = "study local/tpcb --seeds 1 --crashes 0 --no-alternatives --set keys=100 --set clients=2 --set rate=20 --warmup 0s --duration 2s "
+	expectExit(t, app.ExitClean, command+"--set statement_timeout=1s")
+
+	_, stderr := expectExit(t, app.ExitUsage, command+"--set statement_timeout=1s --set disk.wal.sync=900ms")
+	require.Contains(t, stderr, "cannot honour statement_timeout = '1s' (a transaction took")
+}
+
+func TestUnsafeParameterIsPartOfEveryVerdict(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	const command = "study local/tpcb --seeds 1 --crashes 1 --set keys=100 --warmup 0s --duration 5ms --set ignore_checksum_failure=on --resume journal "
 	text, _ := expectExit(t, app.ExitClean, command+"--csv s.csv --html s.html --benchstat s.txt")
 	require.Contains(t, text, "unsafe: loses data")
-	require.Contains(t, text, "fsync = off lets a power cut corrupt this server")
+	require.Contains(t, text, "ignore_checksum_failure = on lets a power cut corrupt this server")
 
 	json, _ := expectExit(t, app.ExitClean, command+"--json")
 	for _, output := range []string{json, fileText(t, "s.csv"), fileText(t, "s.html"), fileText(t, "s.txt")} {
-		require.Contains(t, output, "fsync = off")
+		require.Contains(t, output, "ignore_checksum_failure = on")
 	}
 	require.NotContains(t, fileText(t, "s.html"), "No data loss")
 }

@@ -231,11 +231,11 @@
 //   - shared_buffers: pool.pages, and wal.buffer unless wal_buffers is set.
 //   - autovacuum = off: vacuum.nap=0s.
 //   - synchronous_commit: synchronous-commit; the value local also sets standby.sync=off.
-//   - synchronous_standby_names: standby.sync, which is off if it is empty or omitted. A list that
-//     waits for several standbys is refused, since the design has one.
+//   - synchronous_standby_names: standby.sync, which is off if it is empty or omitted. A list of
+//     several standbys is refused, since the design has one.
 //   - wal_keep_size: wal.held. A replication slot, which can hold more, is assumed only with
 //     max_slot_wal_keep_size, primary_slot_name or wal_receiver_create_temp_slot.
-//   - hot_standby_feedback = on: feedback.every=100ms.
+//   - hot_standby_feedback = on: feedback.every, which is wal_receiver_status_interval.
 //   - wal_recycle = off: wal.kept=0 and wal.init-zero=on.
 //   - fsync = off, ignore_checksum_failure, ignore_invalid_pages: Nothing; see Study.VoidedBy.
 //

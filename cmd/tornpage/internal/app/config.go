@@ -21,6 +21,8 @@ type ConfigFlag struct {
 	Serves bool
 	// MaxConnections is set by Apply to that parameter, if it is given.
 	MaxConnections int
+	// Assumptions are collected by each call of Apply. A study must check them against its runs.
+	Assumptions []pgconf.Assumption
 
 	files   []string
 	config  pgconf.Config
@@ -69,15 +71,6 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 		return fmt.Errorf("--config: %w", err)
 	}
 
-	// If a setting applies, Enforce fails, so what add does with it no longer matters.
-	applies := func(kv faults.KV) bool {
-		inapplicable, _ := add([]faults.KV{kv})
-		return len(inapplicable) == 0
-	}
-	if err := f.config.Enforce(f.Serves, applies); err != nil {
-		return err
-	}
-
 	var settings []faults.KV
 	for _, s := range f.config.Settings {
 		settings = append(settings, s.KV)
@@ -85,6 +78,23 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	inapplicable, err := add(settings)
 	if err != nil {
 		return err
+	}
+
+	// If a setting applies, Enforce fails, so what add does with it no longer matters.
+	has := func(kv faults.KV) bool {
+		inapplicable, _ := add([]faults.KV{kv})
+		return len(inapplicable) == 0
+	}
+	const fittedKey = "observed.record-bytes"
+	_, isCalibrated := faults.Lookup(settings, fittedKey)
+	use := pgconf.Use{Served: f.Serves, Fitted: isCalibrated && !slices.Contains(inapplicable, fittedKey), Has: has}
+	if err := f.config.Enforce(use); err != nil {
+		return err
+	}
+	for _, assumption := range f.config.Assumptions {
+		if !slices.Contains(f.Assumptions, assumption) {
+			f.Assumptions = append(f.Assumptions, assumption)
+		}
 	}
 
 	text, _ := faults.Lookup(faults.WithValues(settings, *set...), "clients")
@@ -179,6 +189,11 @@ func NewServer(parameters []pgconf.Parameter) (server *study.Server, settings []
 		server.Assume(assumed...)
 	}
 	return server, settings, err
+}
+
+// ParameterMatters is pgconf.Matters for the registered settings.
+func ParameterMatters(name, value string) (matters, isKnown bool) {
+	return pgconf.Matters(name, value, knownKeys())
 }
 
 // Explain adds the file and line to an error about the value of a setting from a file.

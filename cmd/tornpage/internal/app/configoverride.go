@@ -35,22 +35,11 @@ func knownKeys() []string {
 	return slices.Concat(params, config)
 }
 
-// unsimulated is pgconf.Unsimulated, but leaves the names alone that a design has for its settings.
-func unsimulated(kv faults.KV) (pgconf.Parameter, bool) {
-	_, isAlias := experiments.Catalog().Empty().Aliases().Key(kv.Key, knownKeys())
-	p, ok := pgconf.Unsimulated(kv, knownKeys())
-	return p, ok && !isAlias
-}
-
 // needsTranslation reports whether --set or --vary has a parameter that only the reader of files understands.
 func needsTranslation(set []faults.KV, factors []study.Factor) bool {
-	isUnsimulated := func(kv faults.KV) bool {
-		_, ok := unsimulated(kv)
-		return ok
-	}
 	known := knownKeys()
 	needs := func(kv faults.KV) bool { return pgconf.NeedsTranslation(kv, known) }
-	return slices.ContainsFunc(set, isUnsimulated) || slices.ContainsFunc(slices.Concat(append(levelSettings(factors), set)...), needs)
+	return slices.ContainsFunc(slices.Concat(append(levelSettings(factors), set)...), needs)
 }
 
 // checkVaried refuses a PostgreSQL parameter that can be set, but has no setting of its own to vary.
@@ -82,9 +71,6 @@ func overrideParameters(parameters []pgconf.Parameter, set *[]faults.KV, factors
 	})
 	*set = slices.DeleteFunc(*set, func(kv faults.KV) bool {
 		p, ok := pgconf.Override("--set", kv)
-		if !ok {
-			p, ok = unsimulated(kv)
-		}
 		concernsImages := p.Name == "full_page_writes" || p.Name == "wal_compression"
 		if !ok || hasProtection && concernsImages {
 			return false

@@ -52,6 +52,7 @@
 //   - synchronous_commit is off if a flush had over three times as many commits as waiting sessions,
 //     because a role or a session can set it.
 //   - With fsync = off, the file has that line, and a disk on which a flush takes no time.
+//   - Other parameters that can change results are copied, so that a study honours or refuses them.
 //   - cores is at most what a cgroup's CPU limit (v1 or v2) or the CPU affinity allows.
 //   - disk.layout is shared if WAL and data are on partitions, LVM volumes or RAID arrays that have
 //     a disk in common.

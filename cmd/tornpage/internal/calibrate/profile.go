@@ -2,9 +2,12 @@ package calibrate
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
+	"strings"
 
+	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/study"
 	"tornpage/internal/format"
 )
@@ -185,6 +188,8 @@ func (p *profile) addParameters() {
 		}
 	}
 
+	p.addChangedParameters()
+
 	if p.Version == 14 {
 		p.set("recovery_prefetch", "off", observed, "PostgreSQL 14 does not prefetch")
 	}
@@ -194,6 +199,26 @@ func (p *profile) addParameters() {
 	if p.fsyncOff() {
 		p.note("fsync is off: commits do not wait for the disk, and a power failure can corrupt this server, even with page images. " +
 			"A study always flushes, so the file has a disk on which that takes no time. The study's risk does not apply to this server.")
+	}
+}
+
+// addChangedParameters adds the server's other parameters that matter, so that a study honours or refuses them.
+func (p *profile) addChangedParameters() {
+	var missing []string
+	for _, name := range slices.Sorted(maps.Keys(p.changed)) {
+		isFitted := strings.Contains(name, "vacuum") // its WAL is part of the observed workload
+		matters, isKnown := app.ParameterMatters(name, p.changed[name])
+		switch {
+		case !matters || isFitted || slices.Contains(parameters, name):
+		case !isKnown || slices.Contains(textParameters, name):
+			missing = append(missing, name)
+		default:
+			p.set(name, p.changed[name], observed, "")
+		}
+	}
+
+	if len(missing) > 0 {
+		p.note("The server sets %s, which this file cannot describe. A study may therefore differ from the server.", strings.Join(missing, ", "))
 	}
 }
 

@@ -159,14 +159,18 @@ var parameters = []string{
 	"recovery_prefetch", "maintenance_io_concurrency",
 }
 
+// textParameters have strings that can change results, and hold no passwords.
+var textParameters = []string{"shared_preload_libraries", "synchronous_standby_names"}
+
 // description is what is read from the server only before and after it is watched.
 type description struct {
 	settings  map[string]string
-	dataBytes float64 // of all databases; 0 if reading their sizes timed out
-	calls     float64 // statements in pg_stat_statements, without calibrate's own; 0 if it is not installed
-	pid       int     // of this connection's backend
-	user      string  // as the server knows it; a pooler may log in under another name
-	pooled    bool    // a pooler or a proxy is between calibrate and the server
+	changed   map[string]string // the settings that differ from PostgreSQL's defaults, in their base units
+	dataBytes float64           // of all databases; 0 if reading their sizes timed out
+	calls     float64           // statements in pg_stat_statements, without calibrate's own; 0 if it is not installed
+	pid       int               // of this connection's backend
+	user      string            // as the server knows it; a pooler may log in under another name
+	pooled    bool              // a pooler or a proxy is between calibrate and the server
 	// ownCommitMode says that synchronous_commit was set for calibrate's role or connection, not for the server.
 	ownCommitMode bool
 }
@@ -177,6 +181,12 @@ func (s *server) describe(ctx context.Context) (d description, err error) {
 	err = s.query(ctx, `select json_object_agg(name, current_setting(name)), pg_backend_pid(), session_user::text,
 			bool_or(name = 'synchronous_commit' and source in ('user', 'database user', 'client', 'session'))
 		from pg_settings where vartype <> 'string' or name = 'data_directory'`, &d.settings, &d.pid, &d.user, &d.ownCommitMode)
+	if err != nil {
+		return d, err
+	}
+	// reset_val is the value before this session's own safeguards.
+	err = s.query(ctx, `select coalesce(json_object_agg(name, reset_val), '{}') from pg_settings
+		where reset_val <> boot_val and context <> 'internal' and (vartype <> 'string' or name in ('`+strings.Join(textParameters, "', '")+`'))`, &d.changed)
 	if err != nil {
 		return d, err
 	}

@@ -46,7 +46,8 @@ func TestRealServer(t *testing.T) {
 	if !testtier.Full() {
 		t.Skip("needs PostgreSQL")
 	}
-	superuser := pgtest.Start(t, "track_wal_io_timing=on", "checkpoint_timeout=77", "wal_sync_method=open_datasync")
+	superuser := pgtest.Start(t, "track_wal_io_timing=on", "checkpoint_timeout=77", "wal_sync_method=open_datasync",
+		"wal_level=logical", "statement_timeout=5min", "allow_system_table_mods=on")
 	admin, err := pgx.Connect(t.Context(), superuser)
 	require.NoError(t, err)
 	run := func(sql string) {
@@ -90,6 +91,9 @@ func TestRealServer(t *testing.T) {
 	require.ErrorIs(t, err, app.ErrInterrupted, output)
 	require.NotContains(t, output, "secret")
 	require.Contains(t, output, "checkpoint_timeout = '77s'")
+	require.Contains(t, output, "wal_level = 'logical'")
+	require.Contains(t, output, "statement_timeout = '300000'")
+	require.Contains(t, output, "The server sets allow_system_table_mods, which")
 	require.Contains(t, output, "disk.sync = ")
 	require.NotContains(t, output, "Set track_wal_io_timing")
 	require.Contains(t, output, "The figures leave out")

@@ -173,6 +173,7 @@ func (o *studyOptions) parse(a *app.App, scenario string) (opt study.Options, er
 		return opt, app.Usage(err, "correct the file, or write it again with tornpage calibrate")
 	}
 	o.VoidedBy = o.config.Unsafe()
+	o.measureTimeouts()
 	if o.Faults, err = study.ParseFaults(o.faults...); err != nil {
 		return opt, app.Usage(err, "for the kinds of faults: tornpage list")
 	}
@@ -285,6 +286,9 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	}
 	var replayable string
 	if finished > 0 && result != nil {
+		if refusal := o.checkTimeouts(result); refusal != nil {
+			return app.Usage(refusal, "the study's results would be wrong for that server, so none are shown")
+		}
 		replayable = o.saveEvidence(a, result)
 		if err := errors.Join(o.writeFiles(result, command), showStudyResult(a, result, o.verbose)); err != nil {
 			return err

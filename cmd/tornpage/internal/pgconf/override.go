@@ -8,32 +8,25 @@ import (
 	"tornpage/faults"
 )
 
-// walSizeKeys are the settings that deriveWALSizes reads or writes.
-var walSizeKeys = []string{"wal.segment", "checkpoint.target", "pool.pages", "checkpoint.bytes", "wal.kept", "wal.buffer"}
+// derivationKeys are the settings that deriveWALSizes and deriveFeedback read or write.
+var derivationKeys = strings.Fields("wal.segment checkpoint.target pool.pages checkpoint.bytes wal.kept wal.buffer standby.status-interval")
 
 // Override converts a setting of the command line into a parameter that follows the files'
 // last line. ok is false for a setting that neither is a PostgreSQL parameter nor affects one.
 func Override(flag string, kv faults.KV) (p Parameter, ok bool) {
 	name := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(strings.TrimSpace(kv.Key)))
+	if dotted := strings.ToLower(strings.TrimSpace(kv.Key)); rulesByName()[dotted] != nil {
+		name = dotted
+	}
 	p = Parameter{Name: name, Value: strings.Trim(kv.Value, ` '"`), Where: flag}
 	if name == "search_path" { // double quotes are part of its value
 		p.Value = strings.Trim(kv.Value, " '")
 	}
-	if valueReaders[name] != nil || isRestricted(name) || p.OnlyDerives() {
+	if valueReaders[name] != nil || rulesFor(name) != nil || p.OnlyDerives() {
 		return p, true
 	}
-	p.Name, ok = faults.Aliases{}.Key(kv.Key, walSizeKeys)
+	p.Name, ok = faults.Aliases{}.Key(kv.Key, derivationKeys)
 	return p, ok
-}
-
-// Unsimulated converts a setting of the command line that looks like a PostgreSQL parameter without
-// any effect here, such as work_mem. ok is false for a setting, and for a name that is close to one.
-func Unsimulated(kv faults.KV, known []string) (p Parameter, ok bool) {
-	p = Parameter{Name: strings.ToLower(strings.TrimSpace(kv.Key)), Value: kv.Value, Where: "--set"}
-	_, err := faults.NormalizeSetting(kv, known)
-	_, isSetting := faults.Aliases{}.Key(kv.Key, known)
-	isUnknown := !isSetting && err != nil && !strings.Contains(err.Error(), "did you mean")
-	return p, isUnknown && strings.Contains(p.Name, "_") && !strings.ContainsAny(p.Name, ".-")
 }
 
 // NeedsTranslation reports whether a setting of the command line has a meaning only as a line of a file,
@@ -70,12 +63,12 @@ func (c Config) Derived() []Setting {
 
 // OnlyDerives reports whether a parameter has no setting of its own, but enters into derived ones.
 func (p Parameter) OnlyDerives() bool {
-	names := []string{"max_wal_size", "min_wal_size", "wal_keep_size", "primary_slot_name", "wal_receiver_create_temp_slot"}
+	names := []string{"max_wal_size", "min_wal_size", "wal_keep_size", "primary_slot_name", "wal_receiver_create_temp_slot", "hot_standby_feedback"}
 	return slices.Contains(names, p.Name) || p.Name == "wal_buffers" && p.Value == "-1"
 }
 
 // AffectsDerived reports whether a parameter can change a derived setting.
 func (p Parameter) AffectsDerived() bool {
-	_, ok := faults.Aliases{}.Key(p.Name, walSizeKeys)
+	_, ok := faults.Aliases{}.Key(p.Name, derivationKeys)
 	return ok || p.OnlyDerives()
 }

@@ -13,7 +13,7 @@ import (
 
 var known = strings.Fields(`fpw wal.init-zero pool.pages wal.buffer wal.segment wal.kept wal.held wal.compression wal.writer-delay checkpoint.time
 	checkpoint.bytes checkpoint.target vacuum.nap vacuum.delay vacuum.limit vacuum.inserts writer.delay writer.pages
-	recovery.prefetch redo.prefetch wal.log-hints synchronous-commit standby.sync feedback.every disk.wal.sync disk.wal.mbps`)
+	recovery.prefetch redo.prefetch wal.log-hints synchronous-commit standby.sync standby.status-interval feedback.every disk.wal.sync disk.wal.mbps`)
 
 func describe(parameters []Parameter, err error) string {
 	var c Config

@@ -2,8 +2,9 @@ package pgconf
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"regexp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,80 +23,79 @@ var sessionParameters = strings.Fields(`array_nulls backslash_quote bytea_output
 	session_replication_role standard_conforming_strings statement_timeout timezone timezone_abbreviations
 	transaction_timeout transform_null_equals xmloption`)
 
-// scope is where a parameter can change results.
-type scope struct {
-	studied, served bool
-	needs           faults.KV // if set, only on designs that have this setting
+// Use is what a configuration is for.
+type Use struct {
+	Served bool // a real server, and not a study
+	Fitted bool // a study of the workload that calibrate measured on the configured server
+	// Has reports whether the design or the workload has a setting. It is asked only before a refusal.
+	Has func(faults.KV) bool
 }
 
-var (
-	inStudies      = scope{studied: true}
-	whenServed     = scope{served: true}
-	withStandby    = scope{studied: true, served: true, needs: faults.KV{Key: "standby.sync", Value: "on"}}
-	withReplicas   = scope{studied: true, served: true, needs: faults.KV{Key: "feedback.every", Value: "0s"}}
-	servedReplicas = scope{served: true, needs: withReplicas.needs}
-)
-
-// longTimeout matches no timeout, and those of a second or more, which are far longer than a workload's transactions.
-const longTimeout = `0+ ?[a-z]*|[1-9]\d{3,} ?(ms)?|[1-9][\d.]* ?(s|min|h|d)`
-
-// restrictions lists the parameters that change results, and of which only some values are supported.
-var restrictions = []struct {
-	name     string
-	scope    scope
-	accepted string // a regular expression for the value, as readValue returns it
-	reason   string
-}{
-	{"default_transaction_isolation", inStudies, "read (un)?committed", "each workload chooses its own isolation level"},
-	{"default_transaction_read_only", inStudies, "off", "a study's workload writes"},
-	{"statement_timeout", inStudies, longTimeout, "a study cancels no statements"},
-	{"lock_timeout", inStudies, longTimeout, "a study cancels no statements"},
-	{"transaction_timeout", inStudies, longTimeout, "a study ends no sessions"},
-	{"idle_in_transaction_session_timeout", inStudies, longTimeout, "a study ends no sessions"},
-	{"idle_session_timeout", inStudies, longTimeout, "a study ends no sessions"},
-	{"session_replication_role", inStudies, "origin|local", "triggers and foreign keys always apply"},
-	{"restart_after_crash", scope{studied: true, served: true}, "on", "a server that exits is restarted"},
-	{"ignore_checksum_failure", whenServed, "off", "damage that is detected stops the read"},
-	{"ignore_invalid_pages", whenServed, "off", "damage that is detected stops recovery"},
-	{"old_snapshot_threshold", whenServed, "-1", "snapshots never expire"},
-	{"synchronous_standby_names", withStandby, `[^(]*|\s*(any|first)?\s*1\s*\(.*`, "the design has only one standby"},
-	{"wal_level", withStandby, "replica|logical|archive|hot_standby", "the design has a standby"},
-	{"max_wal_senders", withStandby, `[1-9]\d*`, "the design has a standby"},
-	{"wal_keep_segments", withStandby, "0", "wal_keep_size has replaced it"},
-	{"recovery_min_apply_delay", withReplicas, "0", "replicas apply WAL as soon as they can"},
-	{"vacuum_defer_cleanup_age", withReplicas, "0", "only hot_standby_feedback delays cleanup"},
-	{"hot_standby", servedReplicas, "on", "replicas always accept queries"},
-	{"max_standby_streaming_delay", servedReplicas, "30000", "replay waits 30 s for a conflicting query"},
-}
-
-func isRestricted(name string) bool {
-	for _, r := range restrictions {
-		if r.name == name {
-			return true
-		}
+// isIn reports whether a scope of parameters.txt covers the use.
+func (u Use) isIn(scope string) bool {
+	switch scope {
+	case "study":
+		return !u.Served
+	case "serve":
+		return u.Served
+	case "workload": // a fitted workload already has the WAL and the costs that the parameter causes
+		return !u.Served && !u.Fitted
+	case "script":
+		return !u.Served && u.Has(faults.KV{Key: "sql.script", Value: "builtin"})
+	case "standby":
+		return u.Has(faults.KV{Key: "standby.sync", Value: "on"})
+	case "replicas":
+		return u.Has(faults.KV{Key: "feedback.every", Value: "0s"})
+	case "served-replicas":
+		return u.Served && u.isIn("replicas")
 	}
-	return slices.Contains(sessionParameters, name)
+	return true
 }
 
-// Enforce refuses the parameters that would change the results of a study, or of a real server if served
-// is set, and cannot be honoured. For a real server it also fills SessionDefaults. applies reports
-// whether the design has a setting, and is asked only before a refusal.
-func (c *Config) Enforce(served bool, applies func(faults.KV) bool) error {
-	for _, r := range restrictions {
-		p, isGiven := c.last[r.name]
-		isInScope := served && r.scope.served || !served && r.scope.studied
-		if !isGiven || !isInScope || regexp.MustCompile(`(?i)^(`+r.accepted+`)$`).MatchString(p.Value) {
-			continue
-		}
-		if r.scope.needs.Key == "" || applies(r.scope.needs) {
+// Matters reports whether tornpage knows a parameter, and whether its value can change or refuse some study.
+func Matters(name, value string, known []string) (matters, isKnown bool) {
+	c, err := Translate([]Parameter{{Name: name, Value: value}}, known, nil)
+	if err != nil || len(c.unknown) > 0 {
+		return true, false
+	}
+
+	err = c.Enforce(Use{Has: func(faults.KV) bool { return true }})
+	return err != nil || len(c.Settings)+len(c.Unsafe)+len(c.Assumptions) > 0, true
+}
+
+// check refuses a parameter that parameters.txt does not accept, and records what a study must assume for it.
+func (c *Config) check(p Parameter, use Use) error {
+	if slices.Contains(c.unknown, p.Name) {
+		return p.refuse("tornpage does not know this parameter, so it may change the results")
+	}
+
+	for _, r := range rulesFor(p.Name) {
+		if !r.accepts(p.Value) && slices.ContainsFunc(r.scopes, use.isIn) {
 			return p.refuse(r.reason)
 		}
+		if a, isNeeded := r.assume(p); isNeeded && !use.Served {
+			c.Assumptions = append(c.Assumptions, a)
+			c.Ignored = slices.DeleteFunc(c.Ignored, func(ignored string) bool { return ignored == p.Name })
+		}
+	}
+	return nil
+}
+
+// Enforce refuses all parameters that could change the results and cannot be honoured.
+// It fills Assumptions for a study, and SessionDefaults for a real server.
+func (c *Config) Enforce(use Use) error {
+	var refusals []error
+	for _, name := range slices.Sorted(maps.Keys(c.last)) {
+		refusals = append(refusals, c.check(c.last[name], use))
+	}
+	if err := errors.Join(refusals...); err != nil {
+		return err
 	}
 
 	c.SessionDefaults = map[string]string{}
 	for _, name := range sessionParameters {
 		p, isGiven := c.last[name]
-		if !isGiven || !served {
+		if !isGiven || !use.Served {
 			continue
 		}
 		if err := sql.CheckSetting(name, p.Value); err != nil {
@@ -124,6 +124,9 @@ func (c *Config) MaxConnections(needed int) (int, error) {
 
 func (p Parameter) refuse(reason string) error {
 	advice := fmt.Sprintf("remove that line, or override it with --set %s=VALUE", p.Name)
+	if rulesFor(p.Name) == nil {
+		advice = "correct or remove that line"
+	}
 	if strings.HasPrefix(p.Where, "--") {
 		advice = "leave it out"
 	}

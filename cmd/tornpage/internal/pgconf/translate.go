@@ -2,6 +2,7 @@ package pgconf
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,8 +27,10 @@ type Config struct {
 	Unsafe   []string  // lines such as "fsync = off", which are not simulated and let a power cut corrupt the server
 
 	SessionDefaults map[string]string // set by Enforce
+	Assumptions     []Assumption      // set by Enforce
 
-	last map[string]Parameter // by name
+	last    map[string]Parameter // by name
+	unknown []string             // names that have neither a setting nor a rule
 }
 
 // Translate maps parameters to the known keys. The last assignment of a setting wins.
@@ -54,7 +57,8 @@ func Translate(parameters []Parameter, known []string, aliases faults.Aliases) (
 			return Config{}, fmt.Errorf("%s: %w", p.Where, err)
 		}
 	}
-	return t.Config, t.deriveWALSizes()
+	err := errors.Join(t.deriveWALSizes(), t.deriveFeedback())
+	return t.Config, err
 }
 
 type translator struct {
@@ -65,7 +69,7 @@ type translator struct {
 
 func (t *translator) translate(p Parameter) error {
 	if p.OnlyDerives() {
-		return nil // see deriveWALSizes
+		return nil // see deriveWALSizes and deriveFeedback
 	}
 	typed, used := t.resolveSpecialValue(p)
 	if !used {
@@ -82,6 +86,22 @@ func (t *translator) translate(p Parameter) error {
 	return err
 }
 
+// deriveFeedback makes replicas report their oldest snapshot once per wal_receiver_status_interval, as a standby does.
+func (t *translator) deriveFeedback() error {
+	switch p, isGiven := t.last["hot_standby_feedback"]; {
+	case p.Value == "on":
+		t.derive("feedback.every", cmp.Or(t.value("standby.status-interval"), "10s"), p.Name)
+		if t.last["primary_slot_name"].Value != "" { // a slot keeps the last report of a standby that is gone
+			t.derive("feedback.expiry", "24h", p.Name)
+		}
+	case p.Value == "off":
+		t.derive("feedback.every", "0s", p.Name)
+	case isGiven:
+		return p.refuse("it must be on or off")
+	}
+	return nil
+}
+
 func (t *translator) set(setting Setting) {
 	t.Settings = slices.DeleteFunc(t.Settings, func(s Setting) bool { return s.Key == setting.Key })
 	t.Settings = append(t.Settings, setting)
@@ -95,6 +115,10 @@ func (t *translator) ignore(p Parameter) error {
 		return suggest.Unknown("setting", p.Name, t.known)
 	}
 	t.Ignored = append(t.Ignored, p.Name)
+	if rulesFor(p.Name) == nil {
+		t.unknown = append(t.unknown, p.Name)
+	}
+
 	switch off := isOff(p.Value); {
 	case off && p.Name == "fsync":
 		t.note(p, "every commit waits for its WAL flush. The fault lost-sync shows what fsync = off can lose")
@@ -102,8 +126,6 @@ func (t *translator) ignore(p Parameter) error {
 	case !off && (p.Name == "ignore_checksum_failure" || p.Name == "ignore_invalid_pages"):
 		t.note(p, "damage that is detected stops the read")
 		t.Unsafe = append(t.Unsafe, p.Name+" = on")
-	case !off && p.Name == "commit_delay":
-		t.note(p, "a WAL flush starts without delay")
 	}
 	return nil
 }
@@ -146,10 +168,6 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 		if p.Value == "" {
 			kv.Value = "off"
 		}
-	case "hot_standby_feedback":
-		// PostgreSQL also reports when it connects. Replicas here send datagrams, so they repeat them often.
-		intervals := map[string]string{"on": "100ms", "off": "0s"}
-		kv = faults.KV{Key: "feedback.every", Value: cmp.Or(intervals[p.Value], p.Value)}
 	case "checkpoint_completion_target": // the setting is a whole percentage
 		if target, err := strconv.ParseFloat(p.Value, 64); err == nil {
 			kv.Value = strconv.FormatFloat(target, 'f', 2, 64)

@@ -116,7 +116,7 @@ type unit struct {
 var (
 	memoryUnits = []unit{{"TB", 1 << 40}, {"GB", 1 << 30}, {"MB", 1 << 20}, {"kB", 1 << 10}, {"B", 1}}
 	timeUnits   = []unit{{"d", 86400e6}, {"h", 3600e6}, {"min", 60e6}, {"s", 1e6}, {"ms", 1e3}, {"us", 1}}
-	baseUnits   = map[string]float64{"8kB": 8 << 10, "MB": 1 << 20, "s": 1e6, "ms": 1e3}
+	baseUnits   = map[string]float64{"B": 1, "kB": 1 << 10, "8kB": 8 << 10, "MB": 1 << 20, "s": 1e6, "ms": 1e3}
 )
 
 // The prefixes that C's strtol, with base 0, and strtod accept.
