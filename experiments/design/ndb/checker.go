@@ -90,10 +90,18 @@ func (c *checker) report(check int, format string, args ...any) {
 	c.results[check].Fail(format, args...)
 }
 
+// reportSplit reports that two sets of data nodes act as the cluster.
+func (c *checker) reportSplit(format string, args ...any) {
+	if len(c.cfg.ManagementNodes) == 0 {
+		format += " (a split brain), because arbitration is off without a management node, as in MySQL Cluster"
+	}
+	c.report(checkPartition, format, args...)
+}
+
 func (c *checker) served(node ndb.NodeID, view ndb.ViewID) {
 	c.results[checkPartition].Count(1)
 	if view != c.view.ID || !c.view.Active.Has(node) {
-		c.report(checkPartition, "%s served rows in a view of its own while %v were the cluster", c.cfg.DataNodes[node], c.cfg.NamesOf(c.view.Active))
+		c.reportSplit("%s served rows in a view of its own while %v were the cluster", c.cfg.DataNodes[node], c.cfg.NamesOf(c.view.Active))
 	}
 	c.requireLeases(node)
 }
@@ -164,11 +172,7 @@ func (c *checker) installed(node ndb.NodeID, view ndb.View, digests iter.Seq[ndb
 func (c *checker) activated(view ndb.View) {
 	restarted := view.ID.Generation() != c.view.ID.Generation()
 	if !restarted && view.Active&c.heirs == 0 && view.ID >= c.view.ID {
-		why := ""
-		if len(c.cfg.ManagementNodes) == 0 {
-			why = " (a split brain), because arbitration is off without a management node, as in MySQL Cluster"
-		}
-		c.report(checkPartition, "both %v and %v continued as the cluster%s", c.cfg.NamesOf(c.view.Active), c.cfg.NamesOf(view.Active), why)
+		c.reportSplit("both %v and %v continued as the cluster", c.cfg.NamesOf(c.view.Active), c.cfg.NamesOf(view.Active))
 	}
 	if view.ID <= c.view.ID { // a president that was paused; it must not serve
 		return
