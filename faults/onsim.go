@@ -113,7 +113,7 @@ func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
 	set(simdisk.MisdirectRead, f.MisdirectRead)
 	set(simdisk.MisdirectWrite, f.MisdirectWrite)
 	d.SetFull(f.Full)
-	d.SetSlow(f.Slow)
+	w.SetSlowDisk(n.Machine, n.Disk, f.Slow)
 	w.SetStall(n.Machine, n.Disk, f.Stall)
 	w.SetSyncDelay(n.Machine, n.Disk, f.SyncDelay)
 	w.SetCallDelay(n.Machine, n.Disk, f.CallDelay)

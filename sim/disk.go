@@ -7,6 +7,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/sim/draw"
+	"tornpage/sim/sched"
 	"tornpage/sim/simdisk"
 	"tornpage/sim/trace"
 )
@@ -48,8 +49,10 @@ func (m *incarnation) answered(d *disk, asked uint64, at int64, ev host.WaitEven
 	}
 	if woken {
 		m.w.reportDiskWork(d, at, ev)
+		m.awaitDevice(d, at, ev)
+	} else {
+		m.until(at, ev)
 	}
-	m.until(at, ev)
 	if cost := m.w.cfg.Costs[work]; woken && cost > 0 {
 		m.group.Charge(cost)
 		m.group.PayDebt()
@@ -169,7 +172,7 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	woken := asked != f.disk.d.Asked()
 	if met != f.disk.d.Met() {
 		f.w.reportDiskWork(f.disk, done, f.class.ReadEvent())
-		f.until(done, f.class.ReadEvent()) // WillRead has paid for it
+		f.awaitDevice(f.disk, done, f.class.ReadEvent()) // WillRead has paid for it
 	} else {
 		f.answered(f.disk, asked, done, f.class.ReadEvent(), host.WorkFetch)
 	}
@@ -246,8 +249,10 @@ func (f *file) Sync() error {
 	f.syncWrites()
 	written, done := f.f.SyncFlush(f.w.now)
 	if f.w.cfg.Costs[host.WorkWake] > 0 && written < done {
+		speed := sched.SpeedChange{From: f.disk.d.Slowness()}
 		f.answered(f.disk, asked, written, f.class.SyncEvent(), host.WorkWake)
-		done += f.w.now - written // the flush was asked for once the writes were seen
+		speed.To = f.disk.d.Slowness()
+		done = f.w.now + speed.Scale(done-written) // the flush was asked for once the writes were seen
 	}
 	f.answered(f.disk, asked, done, f.class.SyncEvent(), host.WorkWake)
 	f.w.lastAccess = fileCall{file: f, began: began}

@@ -44,6 +44,8 @@
 //   - The receiving NIC is charged before link latency. Otherwise one slow message delays
 //     all later ones and datagrams never overtake each other.
 //   - Net.Fair shares a NIC by a fluid model, not packet by packet, so a message stays one event.
+//   - Completion times are computed when work is queued. A change of a card's or a disk's speed, which is
+//     rare, moves them. A delay is no speed: it holds each message or call that begins during it in full.
 //   - A kill undoes the end of a write that has taken effect; writes are not stored in pieces. Other
 //     tasks then never see half a write, and a run in which nothing tears has the same events.
 //   - Priority scheduling (PCT) also delays the tasks that it demotes, because simulated time,
@@ -53,5 +55,5 @@
 //     8% for a CPU-minute per build), prefetching pages before redo on storage nodes.
 //
 // Reading route: config.go, world.go, loop.go, process.go (host.Machine),
-// crash.go, cores.go, contention.go, schedule.go, net.go, conn.go, disk.go, tornwrite.go, faults.go.
+// crash.go, cores.go, contention.go, schedule.go, net.go, card.go, conn.go, disk.go, tornwrite.go, faults.go.
 package sim

@@ -1,6 +1,10 @@
 package sim
 
-import "slices"
+import (
+	"slices"
+
+	"tornpage/sim/sched"
+)
 
 // flow identifies the messages that stay in order on a network card: those of one end of
 // a connection, or the datagrams from one process to another.
@@ -58,4 +62,21 @@ func (s *fairShare) advance(now int64) {
 		}
 	}
 	s.active, s.at = s.active[:0], now
+}
+
+// queued returns how much of the card's time a flow's waiting messages need.
+func (s *fairShare) queued(now int64, f flow) int64 {
+	s.advance(now)
+	if i := slices.IndexFunc(s.active, func(b backlog) bool { return b.flow == f }); i >= 0 {
+		return s.active[i].end - s.served
+	}
+	return 0
+}
+
+// changeSpeed applies a new speed of the card to what is waiting.
+func (s *fairShare) changeSpeed(change sched.SpeedChange) {
+	s.advance(change.At)
+	for i := range s.active {
+		s.active[i].end = s.served + change.Scale(s.active[i].end-s.served)
+	}
 }

@@ -60,13 +60,6 @@ func (w *World) NoteFault(text string) {
 	w.log.Add(w.now, trace.Fault, 0, 0, 0, draw.Key(0, text))
 }
 
-// SetNIC slows a machine's network card by a factor; 1 is healthy.
-func (w *World) SetNIC(machine string, factor uint32) {
-	m := w.machine(machine)
-	m.slow = int64(max(factor, 1))
-	w.NoteFault(fmt.Sprintf("nic %s %d", machine, factor))
-}
-
 // SetClock makes a machine's wall clock wrong by skew now, and fast by drift
 // parts per million from now on.
 func (w *World) SetClock(machine string, skew time.Duration, drift int64) {

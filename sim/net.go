@@ -130,52 +130,52 @@ type latencies struct {
 	local, zone, cross draw.Table
 	perMessage         int64
 	perByte            uint64 // ns a byte, times 2^32
+	queueTime          int64  // ns that a healthy card needs for maxQueuedBytes
 }
 
 func (n *Net) ready() latencies {
 	return latencies{
 		local: n.Local.Table(), zone: n.Zone.Table(), cross: n.Cross.Table(),
 		perMessage: int64(n.PerMessage), perByte: uint64(1_000_000_000) << 32 / uint64(n.Bandwidth),
+		queueTime: maxQueuedBytes * 1_000_000_000 / n.Bandwidth,
 	}
 }
 
-// transit is when a message of n bytes that is sent at time at arrives.
-func (w *World) transit(f flow, at int64, n int, r *draw.Stream) int64 {
+// transit returns when a message of n bytes that is sent at time at arrives. It completes p, which has the flow.
+func (w *World) transit(p *passage, at int64, n int, r *draw.Stream) int64 {
 	net := &w.net
-	a, b := f.from.m, f.to.m
+	a, b := p.from.m, p.to.m
 	if a == b {
 		return at + net.local.Draw(r)
 	}
-	cost := net.perMessage + int64(uint64(n)*net.perByte>>32)
+
 	// The receiving card is taken before the latency, as by a switch that
 	// queues for it: after it, a message with a long tail would hold up every
 	// later one to that machine, from wherever.
-	var received int64
+	cost := net.perMessage + int64(uint64(n)*net.perByte>>32)
+	p.intake = cost * b.slow
 	if w.cfg.Net.Fair {
 		// Both cards count from now: at lies in the future by the sender's unpaid CPU time.
-		sent := max(a.sending.add(w.now, f, cost*a.slow), at+cost*a.slow)
-		received = max(b.receiving.add(w.now, f, cost*b.slow), sent+cost*b.slow)
+		p.sent = max(a.sending.add(w.now, p.flow, cost*a.slow), at+cost*a.slow)
+		p.received = b.receiving.add(w.now, p.flow, p.intake)
 	} else {
 		a.out = max(a.out, at) + cost*a.slow
-		if a.slow > 1 {
-			a.slowUntil = a.out
-		}
 
 		// The bytes of a slow card trickle in, and other senders use the receiving card meanwhile.
-		// That also holds for what is still queued behind them when the card is healthy again.
 		start := a.out
-		if at < a.slowUntil {
-			start, a.slowUntil = at, a.out
+		if a.slow > 1 {
+			start = at
 		}
-		b.in = max(b.in, start) + cost*b.slow
-		received = max(b.in, a.out+cost*b.slow)
+		b.in = max(b.in, start) + p.intake
+		p.sent, p.received = a.out, b.in
 	}
+
 	lat := &net.cross
 	if a.zoneID == b.zoneID {
 		lat = &net.zone
 	}
-	arrives := received + lat.Draw(r)
-	f.from.sent(f.to, n, arrives-at)
+	arrives := p.through() + lat.Draw(r)
+	p.from.sent(p.to, n, arrives-at)
 	w.reportMessage(a, b, arrives)
 	return arrives
 }
@@ -195,19 +195,25 @@ func (m proc) Send(to host.Addr, port host.Port, b []byte) {
 	}
 	d := trace.Bytes(uint64(port), b)
 	w.log.Add(w.now, trace.Send, m.who(), uint64(to), uint64(len(b)), d)
-	q := w.procs[to]
-	at := w.transit(flow{from: m.p, to: q}, w.now+m.group.Debt(), len(b), &inc.sends)
-	if w.faulty {
-		inc.sendFaulty(q, port, b, d, at)
+
+	p := passage{flow: flow{from: m.p, to: w.procs[to]}}
+	if w.isQueueFull(p.flow) {
+		w.log.Add(w.now, trace.Drop, m.who(), uint64(to), 0, d)
 		return
 	}
-	w.launch(at, m.p.addr, to, port, d, b)
+
+	at := w.transit(&p, w.now+m.group.Debt(), len(b), &inc.sends)
+	if w.faulty {
+		inc.sendFaulty(&p, port, b, d, at)
+		return
+	}
+	w.launch(at, &p, port, d, b)
 }
 
 // sendFaulty is Send over a link with faults. Its draws have a stream of their
 // own, so that a fault does not move the latencies.
-func (m *incarnation) sendFaulty(q *process, port host.Port, b []byte, d uint64, at int64) {
-	w := m.w
+func (m *incarnation) sendFaulty(p *passage, port host.Port, b []byte, d uint64, at int64) {
+	w, q := m.w, p.to
 	f := w.faultsOf(m.p, q)
 	r := &m.mischief
 	at += f.Delay
@@ -222,9 +228,9 @@ func (m *incarnation) sendFaulty(q *process, port host.Port, b []byte, d uint64,
 	}
 	if hit(r, f.Dup) {
 		w.struck("net.doubled")
-		w.launch(at+int64(r.N(uint64(w.cfg.Net.Retransmit))), m.p.addr, q.addr, port, d, b)
+		w.launch(at+int64(r.N(uint64(w.cfg.Net.Retransmit))), p, port, d, b)
 	}
-	ref := w.launch(at, m.p.addr, q.addr, port, d, b)
+	ref := w.launch(at, p, port, d, b)
 	if len(b) > 0 && hit(r, f.Corrupt) {
 		w.struck("net.corrupted")
 		mm := w.messages.at(ref)
@@ -237,13 +243,13 @@ func (m *incarnation) sendFaulty(q *process, port host.Port, b []byte, d uint64,
 func hit(r *draw.Stream, ppm uint32) bool { return ppm > 0 && r.Chance(uint64(ppm), 1_000_000) }
 
 // launch puts a datagram with a copy of b on its way.
-func (w *World) launch(at int64, from, to host.Addr, port host.Port, digest uint64, b []byte) uint32 {
+func (w *World) launch(at int64, p *passage, port host.Port, digest uint64, b []byte) uint32 {
 	ref := w.messages.take()
 	m := w.messages.at(ref)
-	m.kind, m.port, m.from, m.to, m.digest = msgDatagram, port, from, to, digest
+	m.kind, m.port, m.from, m.to, m.digest = msgDatagram, port, p.from.addr, p.to.addr, digest
 	m.sent = w.log.N()
 	m.buf = append(m.buf[:0], b...)
-	w.q.Push(sched.Item{At: at, Kind: evDeliver, Ref: ref})
+	w.scheduleArrival(p, ref, at)
 	return ref
 }
 

@@ -48,9 +48,8 @@ func (e *endpoint) try(ref uint32) bool {
 		}
 	}
 	// What delays this message keeps no network card busy.
-	at = max(w.transit(flow{e.p, e.peer.p, e}, at, len(w.messages.at(ref).buf), r)+extra, e.last+1)
-	e.last = at
-	w.q.Push(sched.Item{At: at, Kind: evDeliver, Ref: ref})
+	p := passage{flow: flow{e.p, e.peer.p, e}}
+	w.scheduleArrival(&p, ref, w.transit(&p, at, len(w.messages.at(ref).buf), r)+extra)
 	return true
 }
 

@@ -25,8 +25,7 @@ type Work struct {
 	Event   host.WaitEvent // of a disk request
 	Length  time.Duration  // with the time in queues, and without the delay of a faulty link
 
-	Factor  int64 // by which a fault slows the disk or a network card; at most 1 on healthy hardware
-	Backlog bool  // it may queue behind work that a fault has slowed
+	Factor int64 // by which a fault slows the disk or a network card; at most 1 on healthy hardware
 }
 
 // OnWork adds a function that is called with each Work. It must not change the run.
@@ -41,17 +40,13 @@ func (w *World) ReportWork(work Work) {
 
 func (w *World) reportDiskWork(d *disk, done int64, ev host.WaitEvent) {
 	if w.onWork != nil {
-		factor, slowUntil := d.d.Slowness()
-		w.ReportWork(Work{On: Disks, Machine: d.m.name, Event: ev, Length: time.Duration(done - w.now), Factor: factor, Backlog: slowUntil > w.now})
+		w.ReportWork(Work{On: Disks, Machine: d.m.name, Event: ev, Length: time.Duration(done - w.now), Factor: d.d.Slowness()})
 	}
 }
 
 func (w *World) reportMessage(from, to *machine, arrives int64) {
 	if w.onWork != nil {
-		w.ReportWork(Work{
-			On: Links, Machine: from.name, Peer: to.name, Length: time.Duration(arrives - w.now),
-			Factor: max(from.slow, to.slow), Backlog: from.slowUntil > w.now,
-		})
+		w.ReportWork(Work{On: Links, Machine: from.name, Peer: to.name, Length: time.Duration(arrives - w.now), Factor: max(from.slow, to.slow)})
 	}
 }
 

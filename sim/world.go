@@ -43,6 +43,7 @@ type World struct {
 	procs    []*process // by address
 	byName   map[string]host.Addr
 	messages slab[message]
+	slowed   []slowedMessage // in order of sending
 	calls    slab[call]
 	marks    map[string]*marks
 	io       ioMarks
@@ -92,8 +93,6 @@ type machine struct {
 	epoch  uint32 // counts power-offs
 	on     bool
 
-	slowUntil int64 // when the card has sent what was queued while it was slow
-
 	name  string
 	zone  string
 	procs []*process
@@ -115,6 +114,7 @@ type disk struct {
 	m       *machine
 	id      uint64
 	stalled fifo[parked]
+	slowed  []parked // tasks that wait for the device while a fault slows it
 
 	syncDelay   int64 // ns
 	callDelay   int64 // ns

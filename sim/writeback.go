@@ -17,7 +17,7 @@ func (f *file) StartWriteback(off int64, n int) {
 		f.ready(f.disk, f.class.WriteEvent())
 		progress = f.f.WriteOut(f.w.now, progress.Next, off+int64(n))
 		if progress.Room > f.w.now {
-			f.until(progress.Room, f.class.WriteEvent())
+			f.awaitDevice(f.disk, progress.Room, f.class.WriteEvent())
 		}
 	}
 }
@@ -27,7 +27,7 @@ func (f *file) StartWriteback(off int64, n int) {
 func (f *file) syncWrites() {
 	progress := f.f.SyncWrites(f.w.now, 0)
 	for progress.More {
-		f.until(progress.Room, f.class.SyncEvent())
+		f.awaitDevice(f.disk, progress.Room, f.class.SyncEvent())
 		f.ready(f.disk, f.class.SyncEvent())
 		progress = f.f.SyncWrites(f.w.now, progress.Next)
 	}

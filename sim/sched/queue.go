@@ -195,3 +195,19 @@ func (q *Queue) ToEnd(i int) {
 	copy(q.ready[i:], q.ready[i+1:])
 	q.ready[len(q.ready)-1] = it
 }
+
+// Reschedule gives each item the time that at returns for it. It visits all items, so it is for rare changes.
+func (q *Queue) Reschedule(at func(Item) int64) {
+	now := q.last
+	items := make([]Item, 0, q.n)
+	for len(items) < q.n {
+		q.Advance()
+		items, q.ready = append(items, q.ready...), q.ready[:0]
+	}
+
+	q.last, q.n = now, 0
+	for _, it := range items {
+		it.At = at(it)
+		q.Push(it)
+	}
+}

@@ -30,13 +30,12 @@ type device struct {
 
 	writtenBytes uint64
 
-	key   uint64
-	draws uint64
-	stall int64
-	slow  int64
+	key     uint64
+	draws   uint64
+	stall   int64
+	ownSlow int64 // the factor of this disk's fault; see queue.slow
 
 	struckStall, struckSlow uint64
-	slowUntil               int64 // when the last command taken while slow completes
 }
 
 // direction is what differs between reads and writes.
@@ -47,8 +46,8 @@ type direction struct {
 }
 
 func (v *device) init(p Profile, key uint64) {
-	v.depth, v.slow, v.key = uint32(p.Depth), 1, key
-	v.queue, v.serial = &queue{}, p.Serial
+	v.depth, v.ownSlow, v.key = uint32(p.Depth), 1, key
+	v.queue, v.serial = &queue{slow: 1}, p.Serial
 	v.maxIO, v.callNS, v.bytePS = p.MaxIO, p.CacheCall, p.CacheByte
 	v.reading.init(p.ReadIOPS, p.ReadBytes, p.Read)
 	v.writing.init(p.WriteIOPS, p.WriteBytes, p.Write)
@@ -144,7 +143,6 @@ func (v *device) flush(at int64) int64 {
 func (v *device) slowed(done int64) int64 {
 	if v.slow > 1 {
 		v.struckSlow++
-		v.slowUntil = max(v.slowUntil, done)
 	}
 	return done
 }
@@ -152,9 +150,6 @@ func (v *device) slowed(done int64) int64 {
 // Asked counts what the device was asked to do, flushes included: a call that
 // leaves it as it was was served by the page cache.
 func (d *Disk) Asked() uint64 { return d.dev.draws + d.dev.met }
-
-// Slowness returns the factor by which a fault slows the device now, and when the last call completes that it has slowed.
-func (d *Disk) Slowness() (factor, until int64) { return d.dev.slow, d.dev.slowUntil }
 
 // cached is a call that only copies n bytes of memory.
 func (v *device) cached(now int64, n int) int64 {

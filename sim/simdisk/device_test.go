@@ -158,10 +158,10 @@ func TestStallAndSlow(t *testing.T) {
 	d.SetStall(0)
 	require.Less(t, f.ReadDone(6*second, 0, PageSize), 7*second)
 	healthy := f.ReadDone(10*second, 20*PageSize, PageSize) - 10*second
-	d.SetSlow(1000)
+	d.SetSlow(20*second, 1000)
 	slow := f.ReadDone(20*second, 30*PageSize, PageSize) - 20*second
 	require.Greater(t, slow, healthy*50)
-	d.SetSlow(0)
+	d.SetSlow(40*second, 0)
 	require.Less(t, f.ReadDone(40*second, 40*PageSize, PageSize), 41*second)
 	s := d.Stats()
 	require.Equal(t, uint64(1), s.Struck[Stall])

@@ -97,12 +97,6 @@ func (d *Disk) SetStall(until int64) { d.dev.stall = until }
 // asking a Done method.
 func (d *Disk) Stalled() bool { return d.dev.stall >= Forever }
 
-// SetSlow multiplies the device's service times; 0 and 1 are healthy.
-func (d *Disk) SetSlow(factor uint32) { d.dev.slow = int64(min(max(factor, 1), maxSlow)) }
-
-// maxSlow keeps times far from 2^63.
-const maxSlow = 1 << 20
-
 // strikes decides whether a fault strikes operation n of an entity.
 func (d *Disk) strikes(k Fault, id, n uint64) bool {
 	r := &d.faults.rates[k]

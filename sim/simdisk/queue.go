@@ -1,5 +1,7 @@
 package simdisk
 
+import "tornpage/sim/sched"
+
 // queue is what the disks on one device compete for.
 type queue struct {
 	slots  [maxDepth]int64 // when each is free, ns
@@ -12,6 +14,10 @@ type queue struct {
 	// sent is a ring of the completion times of the last Config.Queue write requests.
 	sent   []int64
 	oldest int
+
+	slow    int64 // the highest factor by which a fault slows one of the disks
+	changes []sched.SpeedChange
+	shared  []*Disk // nil: the device has one disk
 
 	requestTime, transferTime, busyTime int64 // see Stats
 }
@@ -31,6 +37,16 @@ func (q *queue) enqueue(now, done int64) int64 {
 }
 
 // ShareDevice makes d a second file system on the device of other: their requests wait
-// in one queue and use one budget. Files, page caches and faults remain separate. Call
+// in one queue and use one budget. Files, page caches and all faults but Slow remain separate. Call
 // it before either disk is used, on disks with the same Config.Profile and Config.Queue.
-func (d *Disk) ShareDevice(other *Disk) { d.dev.queue = other.dev.queue }
+func (d *Disk) ShareDevice(other *Disk) {
+	d.dev.queue = other.dev.queue
+	d.dev.shared = append(other.disksOnDevice(), d)
+}
+
+func (d *Disk) disksOnDevice() []*Disk {
+	if d.dev.shared == nil {
+		return []*Disk{d}
+	}
+	return d.dev.shared
+}

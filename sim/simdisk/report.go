@@ -52,7 +52,6 @@ type Stats struct {
 	Reverted                       uint64 // sectors that showed old bytes after eviction
 	Overflows                      uint64 // writes that did not fit into Config.Size
 	PowerOffs, Losses              uint64
-	SlowUntil                      int64             // when the last call completes that met a slow device, ns
 	Struck                         [numFaults]uint64 // faults that struck, by kind
 	// RequestTime and TransferTime are the nanoseconds of the device's capacity that were
 	// used, by the number of requests and by their bytes. Either can be the limit.
@@ -72,6 +71,5 @@ func (d *Disk) Stats() Stats {
 	s.BusyTime, s.DeviceWrittenBytes = d.dev.busyTime, d.dev.writtenBytes
 	s.Struck[Stall] += d.dev.struckStall
 	s.Struck[Slow] += d.dev.struckSlow
-	s.SlowUntil = d.dev.slowUntil
 	return s
 }

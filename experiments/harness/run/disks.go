@@ -7,14 +7,8 @@ import (
 )
 
 // calmAt is when nothing suffers from a fault any more, asked when the last was
-// lifted: a slow disk answers a call late, even if it is well again by then.
-func (x *Checked) calmAt() time.Duration {
-	at := max(x.QuietAt, x.World.SyncsDelayedUntil())
-	for _, d := range x.Disks() {
-		at = max(at, time.Duration(d.Stats().SlowUntil))
-	}
-	return at
-}
+// lifted: a call that a disk has begun to delay waits for the whole delay.
+func (x *Checked) calmAt() time.Duration { return max(x.QuietAt, x.World.SyncsDelayedUntil()) }
 
 // Disks returns those of all machines.
 func (x *Run) Disks() (all []*simdisk.Disk) {

@@ -34,8 +34,7 @@ type CallChecker struct {
 
 	// Other clients' commits keep the disks syncing while a read hangs, so reads have a clock of their own.
 	flushes, reads *clock.Clock
-	machines       map[string]bool          // of the nodes and the callers
-	slowedUntil    map[string]time.Duration // by machine: when its disks finish what a fault has slowed
+	machines       map[string]bool // of the nodes and the callers
 
 	open    []*Call
 	stopped bool
@@ -66,7 +65,7 @@ func NewCallChecker(env *scenario.Env, o Obligation) *CallChecker {
 	now := func() time.Duration { return env.World.Now() }
 	return &CallChecker{
 		Obligation: o, env: env, flushes: clock.New(now), reads: clock.New(now),
-		machines: map[string]bool{}, slowedUntil: map[string]time.Duration{},
+		machines: map[string]bool{},
 	}
 }
 
@@ -82,10 +81,7 @@ func (c *CallChecker) Watch(caller string) {
 
 func (c *CallChecker) noteWork(w sim.Work) {
 	// Hardware that a fault has slowed is no excuse, because the design should turn to another node.
-	if w.Factor > 1 || w.Backlog {
-		if w.On == sim.Disks {
-			c.slowedUntil[w.Machine] = max(c.slowedUntil[w.Machine], c.env.World.Now()+w.Length)
-		}
+	if w.Factor > 1 {
 		return
 	}
 
@@ -194,7 +190,7 @@ func (c *CallChecker) changes(call *Call) []time.Duration {
 	now := c.env.World.Now()
 	times := []time.Duration{call.from, now}
 	for _, process := range append([]string{call.Caller}, c.Nodes...) {
-		times = append(times, c.readyAt(process))
+		times = append(times, c.ReadyAt(process))
 		for _, spell := range c.env.Health.Spells(process) {
 			times = append(times, spell.From, min(spell.Until, now)+c.Recovery)
 		}
@@ -215,15 +211,7 @@ func (c *CallChecker) IsHealthy(process string, at time.Duration) bool {
 			return false
 		}
 	}
-	return c.readyAt(process) <= at
-}
-
-// readyAt adds to Obligation.ReadyAt that a disk finishes its queue at the old speed, possibly long after a fault.
-func (c *CallChecker) readyAt(process string) time.Duration {
-	if until, wasSlowed := c.slowedUntil[c.env.World.MachineOf(process)]; wasSlowed {
-		return max(c.ReadyAt(process), until+c.Recovery)
-	}
-	return c.ReadyAt(process)
+	return c.ReadyAt(process) <= at
 }
 
 // Verdict returns the result of the check.

@@ -66,15 +66,6 @@ func (s objectStore) Sleep(d time.Duration) {
 }
 
 // FaultySince reports whether a fault has affected a process after the given time.
-// A slow disk finishes its queued requests at the old speed, possibly long after the fault has ended.
 func FaultySince(env *scenario.Env, process string, since time.Duration) bool {
-	if slices.ContainsFunc(env.Health.Spells(process), func(s faults.Spell) bool { return s.Until > since }) {
-		return true
-	}
-
-	machine := env.World.MachineOf(process)
-	return slices.ContainsFunc(env.World.Disks(machine), func(name string) bool {
-		disk, err := env.World.Disk(machine, name)
-		return err == nil && time.Duration(disk.Stats().SlowUntil) > max(0, since)
-	})
+	return slices.ContainsFunc(env.Health.Spells(process), func(s faults.Spell) bool { return s.Until > since })
 }
