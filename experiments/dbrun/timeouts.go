@@ -1,7 +1,6 @@
 package dbrun
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -20,12 +19,12 @@ func (x *checkedRun) describeUnfitTimeout() string {
 			continue
 		}
 
-		text, isGiven := faults.Lookup(x.Plan.Config, s.Key)
-		switch value, _ := time.ParseDuration(cmp.Or(text, s.Default)); {
-		case value == 0: // no limit
-		case value <= roundTrip, !isGiven && value < 2*roundTrip:
+		text, _ := faults.Lookup(x.Plan.Config, s.Key)
+		switch value, _ := time.ParseDuration(text); {
+		case value == 0: // no limit, or the default, which follows the network
+		case value <= roundTrip:
 			return fmt.Sprintf("%s=%v is too short for a network whose round trip takes about %v", s.Key, value, roundTrip)
-		case isGiven && value > x.check.Limit(0, x.Spec.Patience()):
+		case value > x.check.Limit(0, x.Spec.Patience()):
 			return fmt.Sprintf("%s=%v is longer than the checks wait for a server", s.Key, value)
 		}
 	}

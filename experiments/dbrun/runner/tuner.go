@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -103,18 +102,12 @@ func (sc tuner) Fit(p faults.Plan, c run.Overrides) faults.Plan {
 	}
 
 	for _, s := range sc.Settings() {
-		if !s.NetworkTimeout && !s.GrowsWithLatency || slices.Contains(c.Fixed, s.Key) {
+		factor := hardware.Growth(s)
+		if factor == 1 || slices.Contains(c.Fixed, s.Key) {
 			continue
 		}
 
-		factor := hardware.TimeoutFactor()
-		if s.GrowsWithLatency {
-			factor = hardware.NetworkSlowdown()
-		}
 		drawn, _ := faults.Lookup(p.Config, s.Key)
-		if s.NetworkTimeout {
-			drawn = cmp.Or(drawn, s.Default)
-		}
 		if value, ok := multiply(drawn, factor); ok {
 			p.Config = faults.WithValues(p.Config, faults.KV{Key: s.Key, Value: value})
 		}

@@ -34,6 +34,7 @@
 // cluster.beat must exceed a round trip, because clients wait only that long for the writer's address.
 // cluster.lease must exceed cluster.beat by more than the network's jitter, which is up to nine times
 // net.cross. Otherwise one late heartbeat causes a failover, and long transactions may never commit.
+// The defaults of both grow with the latency.
 //
 // # Checks of the storage protocol
 //

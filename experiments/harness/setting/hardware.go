@@ -45,6 +45,18 @@ func ReadHardware(v *Values) (h Hardware) {
 	h.StopCrashLoop = v.Config("restart.stop-loop", "end the run once a server has exited on 12 consecutive starts, after the faults").
 		In(Checked).Bool(false)
 	h.Encrypted = v.Config("encryption", "encrypt every disk and the object store, with a fixed test key").Bool(false)
+	h.readNetwork(v)
+	if cpu := readCost(v, "cpu", "CPU time of all work"); cpu != unscaled {
+		h.Costs = cmp.Or(h.Costs, sim.DefaultCosts())
+		cpu.scaleTimes(h.Costs[:])
+		h.contention.Wait = h.contention.Wait * int64(cpu) / 100
+		h.contention.Recheck = h.contention.Recheck * int64(cpu) / 100
+	}
+	h.readRoles(v)
+	return h
+}
+
+func (h *Hardware) readNetwork(v *Values) {
 	const longest = 200 * time.Millisecond
 	net := readCost(v, "net", "network latency and transfer time")
 	latency := func(median time.Duration) draw.Quantiles {
@@ -65,14 +77,6 @@ func ReadHardware(v *Values) (h Hardware) {
 	}
 	h.Net.Fair = v.Config("net.sharing", "how connections share a network card; fair: equally; fifo: one whole message at a time").
 		Sometimes("fair").Measured("fair").Runtime().Choice("fifo", "fifo", "fair") == "fair"
-	if cpu := readCost(v, "cpu", "CPU time of all work"); cpu != unscaled {
-		h.Costs = cmp.Or(h.Costs, sim.DefaultCosts())
-		cpu.scaleTimes(h.Costs[:])
-		h.contention.Wait = h.contention.Wait * int64(cpu) / 100
-		h.contention.Recheck = h.contention.Recheck * int64(cpu) / 100
-	}
-	h.readRoles(v)
-	return h
 }
 
 // NetworkSlowdown returns how many times slower the network is than the slowest that hunts draw, by latency or bandwidth, and at least 1.
@@ -87,10 +91,21 @@ func (h Hardware) RoundTrip() time.Duration { return 2 * h.latency }
 // TimeoutFactor returns the factor by which a timeout of 10 ms must grow to exceed a round trip.
 func (h Hardware) TimeoutFactor() int { return 1 + h.NetworkSlowdown()/4 }
 
-// Heartbeat returns the interval at which servers probe a connection: 50 ms, or a round trip if that is longer.
-// A probe can also queue behind a megabyte of data.
+// Growth returns the factor by which a setting must grow on this network. It is 1 on the networks that hunts draw.
+func (h Hardware) Growth(s Setting) int {
+	switch {
+	case s.GrowsWithLatency:
+		return h.NetworkSlowdown()
+	case s.NetworkTimeout:
+		return h.TimeoutFactor()
+	}
+	return 1
+}
+
+// Heartbeat returns the interval at which servers probe a connection: 50 ms, or two round trips if that is longer,
+// so that four intervals outlast the network's jitter. A probe can also queue behind a megabyte of data.
 func (h Hardware) Heartbeat() time.Duration {
-	return max(50*time.Millisecond, 2*h.latency, 8*h.megabit)
+	return max(50*time.Millisecond, 2*h.RoundTrip(), 8*h.megabit)
 }
 
 // costPercent scales one group of costs, to show how much a result depends on them.

@@ -164,7 +164,7 @@ func (f Field) In(modes Mode) Field { f.setting.Modes = modes; return f }
 func (f Field) Runtime() Field { f.setting.Runtime = true; return f }
 
 // NetworkTimeout marks a duration that must be longer than a round trip.
-// A hunt that sets a slow network draws it correspondingly longer.
+// On a slow network, its default and the values that a hunt draws grow by Hardware.Growth.
 func (f Field) NetworkTimeout() Field { f.setting.NetworkTimeout = true; return f }
 
 // GrowsWithLatency marks a limit that must be in proportion to the network's latency, such as a send window.
@@ -240,7 +240,20 @@ func (f Field) Bytes(def, least, most int64) int64 {
 
 // Duration reads a time such as 10ms.
 func (f Field) Duration(def, least, most time.Duration) time.Duration {
-	return readQuantity(f, (*faults.Values).Duration, faults.FormatDuration, def, least, most)
+	value := readQuantity(f, (*faults.Values).Duration, faults.FormatDuration, def, least, most)
+
+	_, given := f.values.line(f.setting.Line)
+	if _, isGiven := faults.Lookup(given, f.setting.Key); isGiven || !f.setting.NetworkTimeout || value == 0 {
+		return value
+	}
+
+	// The default of a measured run is longer than def, and so needs to grow only on a far slower network.
+	var network Hardware
+	network.readNetwork(f.values.undeclared())
+	if growth := network.Growth(f.setting); growth > 1 {
+		return max(value, min(def*time.Duration(growth), most))
+	}
+	return value
 }
 
 // Bool reads on or off.

@@ -27,7 +27,8 @@ const referenceIntroduction = "# Settings reference\n\n<!-- Generated; do not ed
 	"Give a setting as `--set KEY=VALUE`, or in a [plan](plans.md) on the line that the column \"Line\" names. `tornpage list SCENARIO --all` prints the\n" +
 	"settings of one scenario, with the values that seeds draw and its workload's own defaults for studies. A setting that does not\n" +
 	"apply to the scenario gives a warning.\n\n" +
-	"Defaults are tiny, so that short runs reach evictions, page splits and checkpoints. Benchmark runs use the realistic value in parentheses,\n" +
+	"Defaults are tiny, so that short runs reach evictions, page splits and checkpoints. Default timeouts and leases grow on a slow network.\n" +
+	"Benchmark runs use the realistic value in parentheses,\n" +
 	"unless a study takes it from [its server](studies.md#the-server).\n" +
 	"A PostgreSQL name is accepted in place of the key, with PostgreSQL's units: `shared_buffers=1MB` means `pool.pages=128`.\n"
 

@@ -99,7 +99,7 @@ func TestRepeatedFailoverQuotesItsError(t *testing.T) {
 
 func TestStallWithAShortBeatNamesTheSetting(t *testing.T) {
 	testtier.FullOnly(t)
-	const plan = "tornpage plan 1\nscenario mirrored/register clients=2\nconfig mirrored.failover=on net.cross=8ms\nseed 1\n"
+	const plan = "tornpage plan 1\nscenario mirrored/register clients=2\nconfig mirrored.failover=on net.cross=8ms cluster.beat=10ms cluster.lease=50ms\nseed 1\n"
 	const harmlessFault = "at 0s link db -> c2 delay=1ms"
 	assert.Contains(t, tell(t, plan+harmlessFault).Cause, "net.cross=8ms")
 }
