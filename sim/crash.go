@@ -103,6 +103,9 @@ func (m *incarnation) die() {
 func (w *World) reap() {
 	for _, m := range w.doomed {
 		m.group.Reap()
+		if m.room.large != nil {
+			m.p.spareRoom = m.room.large
+		}
 		w.rooms().give(&m.room)
 	}
 	w.doomed = w.doomed[:0]
@@ -207,7 +210,7 @@ func (w *World) SetPaused(name string, paused bool) {
 	}
 	w.paused--
 	held := inc.held
-	inc.held = nil
+	inc.held, inc.heldBytes = nil, 0
 	for _, it := range held {
 		if it.Kind == evDeliver {
 			it.Gen = wasHeld

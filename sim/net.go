@@ -274,12 +274,13 @@ func (w *World) deliver(it sched.Item) {
 		return
 	}
 	inc := w.procs[msg.to].inc
-	if inc == nil {
+	if inc == nil || inc.heldBytes > maxQueuedBytes { // the socket of a paused process fills up
 		w.release(it.Ref)
 		return
 	}
 	if inc.paused {
 		inc.held = append(inc.held, it)
+		inc.heldBytes += len(msg.buf)
 		return
 	}
 	w.traceDelivery(inc, msg)

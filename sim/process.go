@@ -14,23 +14,24 @@ import (
 // incarnation is one boot of a process: the host.Machine of its tasks, and the
 // coop.Driver below them.
 type incarnation struct {
-	w        *World
-	p        *process
-	group    *coop.Group
-	ports    []*mailbox // by port
-	number   uint32     // of the process in the trace
-	paused   bool
-	ended    bool
-	sends    draw.Stream // draws of the network for what this process sends
-	mischief draw.Stream // draws of faulty links
-	boot     uint64
-	seed     uint64 // of the world when the process started
-	listen   []listener
-	conns    []*endpoint
-	held     []sched.Item
-	room     room
-	writing  []pendingWrite
-	files    []*file // that are open
+	w         *World
+	p         *process
+	group     *coop.Group
+	ports     []*mailbox // by port
+	number    uint32     // of the process in the trace
+	paused    bool
+	ended     bool
+	sends     draw.Stream // draws of the network for what this process sends
+	mischief  draw.Stream // draws of faulty links
+	boot      uint64
+	seed      uint64 // of the world when the process started
+	listen    []listener
+	conns     []*endpoint
+	held      []sched.Item
+	heldBytes int // of the datagrams in held
+	room      room
+	writing   []pendingWrite
+	files     []*file // that are open
 }
 
 type listener struct {

@@ -1,7 +1,7 @@
 package sim
 
-// Rooms come from blocks, so that most boots need one. What is larger is left to the
-// collector: a pool of many pages belongs to a long run.
+// Rooms come from blocks, so that most boots need one. A process's largest room
+// beyond that, its buffer pool, passes to its next boot, so that restarts need no more memory.
 const (
 	roomBlock = 256 << 10
 	roomAlign = 64 // a line of the processor's cache
@@ -17,6 +17,7 @@ type rooms struct{ free [][]byte }
 type room struct {
 	blocks [][]byte
 	left   []byte // of the last block
+	large  []byte // the largest room that is no part of a block
 }
 
 func (r *rooms) take() []byte {
@@ -46,7 +47,7 @@ func (w *World) rooms() *rooms {
 func (m proc) Room(size int) []byte {
 	m.group.Alive()
 	if size > roomBlock {
-		return make([]byte, size)
+		return m.largeRoom(size)
 	}
 	r := &m.room
 	if size > len(r.left) {
@@ -57,4 +58,38 @@ func (m proc) Room(size int) []byte {
 	r.left = r.left[min(len(r.left), (size+roomAlign-1)&^(roomAlign-1)):]
 	clear(b)
 	return b
+}
+
+func (m *incarnation) largeRoom(size int) []byte {
+	b := m.p.spareRoom
+	if len(b) == size {
+		clear(b)
+		m.p.spareRoom = nil
+	} else {
+		b = make([]byte, size)
+	}
+
+	if size >= len(m.room.large) {
+		m.room.large = b
+	}
+	return b
+}
+
+// BufferedBytes returns the memory that grows if processes send or allocate without end: messages that
+// nobody has read yet, and the small rooms of the running processes. It is the same in each run of a seed.
+func (w *World) BufferedBytes() (bytes int64) {
+	const messageSize = 64
+	for _, m := range w.messages.items {
+		bytes += messageSize + int64(len(m.buf))
+	}
+	for _, ref := range w.messages.idle {
+		bytes -= messageSize + int64(len(w.messages.at(ref).buf))
+	}
+
+	for _, p := range w.procs {
+		if p.inc != nil {
+			bytes += int64(len(p.inc.room.blocks)) * roomBlock
+		}
+	}
+	return bytes
 }

@@ -29,7 +29,7 @@ func eachCard(t *testing.T, sender func(host.Machine), test func(t *testing.T, l
 func sendBurst(count, bytes int) func(host.Machine) {
 	return func(m host.Machine) {
 		for range count {
-			sendTo(bytes, "b")(m)
+			m.Send(m.Lookup("b"), 1, make([]byte, bytes))
 		}
 	}
 }
@@ -146,4 +146,17 @@ func TestQueuedDiskRequestsContinueAtThePresentSpeed(t *testing.T) {
 			require.Equal(t, healthy[1], slowed[1])
 		})
 	}
+}
+
+func TestPausedProcessLosesDatagrams(t *testing.T) {
+	l := start(t, 1, node{"a", "z", sendBurst(200, 60_000)}, node{"b", "z", stamp})
+	l.must(t, time.Microsecond)
+	l.SetPaused("b", true)
+	require.EqualValues(t, 200*(60_000+64), l.BufferedBytes())
+
+	l.must(t, time.Second)
+	l.SetPaused("b", false)
+	l.must(t, time.Minute)
+	require.InDelta(t, 4<<20/60_000, len(l.said), 1)
+	require.Zero(t, l.BufferedBytes())
 }

@@ -31,16 +31,17 @@ type Checked struct {
 	Unfinished         string // why the clients had not finished before the final crash
 	ClientStall        *Stall // taken before the final crash, if the clients did not finish
 
-	plannedEnd   bool       // the plan fixes when its faults end
-	isPostponed  bool       // a late step has moved QuietAt during the wait for the clients
-	load         *loadState // nil unless AdaptLoad was called
-	exitVerdict  checkers.Verdict
-	exitedAtPage bool          // a server has exited at a damaged page after the faults
-	failedStart  bool          // a server keeps exiting after the final crash
-	auditLimit   time.Duration // for the last step of the final audit
-	clientLimit  time.Duration // for the last wait for the clients
-	slowness     *clock.Clock  // excuses only the work of unusually slow hardware
-	queue        commitStreak
+	plannedEnd    bool       // the plan fixes when its faults end
+	isPostponed   bool       // a late step has moved QuietAt during the wait for the clients
+	load          *loadState // nil unless AdaptLoad was called
+	exitVerdict   checkers.Verdict
+	exitedAtPage  bool          // a server has exited at a damaged page after the faults
+	failedStart   bool          // a server keeps exiting after the final crash
+	isOutOfMemory bool          // the run was stopped at maxBufferedBytes
+	auditLimit    time.Duration // for the last step of the final audit
+	clientLimit   time.Duration // for the last wait for the clients
+	slowness      *clock.Clock  // excuses only the work of unusually slow hardware
+	queue         commitStreak
 }
 
 // Subject has the checks of the system in a Checked run.
@@ -194,6 +195,7 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 	earlierOps := x.Options.Checker.PorcupineOps() // a hunt uses one checker for many runs
 	r.Verdicts, r.ExplicitLoad = x.Subject.Verdicts(), x.explicitLoad()
 	r.PorcupineOps = x.Options.Checker.PorcupineOps() - earlierOps
+	r.OutOfMemory = x.isOutOfMemory
 	if x.Interrupted {
 		return
 	}

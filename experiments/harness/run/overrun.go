@@ -11,12 +11,16 @@ import (
 
 // A server that loops can take minutes of real time to reach a limit of simulated time. So a checked
 // run has two limits on its events: one for the whole run, and a far lower one for each stretch of
-// it in which no operation succeeds. An overrun of either breaks the check "events".
+// it in which no operation succeeds. A third limit is on the memory of its queues and
+// buffers. An overrun of any of them breaks the check "events".
 
 // defaultMaxEvents is the limit for a whole run of up to a minute.
 func defaultMaxEvents(ops int) uint64 { return max(20_000_000, uint64(ops)*20_000) }
 
-// overrunWatch stops a run that spends too many events without a successful operation or a step of its audit.
+// maxBufferedBytes is the limit of sim.World.BufferedBytes.
+const maxBufferedBytes = 256 << 20
+
+// overrunWatch stops a run that buffers too much, or spends too many events without a successful operation or a step of its audit.
 type overrunWatch struct {
 	x           *Checked
 	setupEvents uint64 // before the first operation. They show how large the workload's own data is.
@@ -31,6 +35,11 @@ func (w *overrunWatch) poll() {
 	x := w.x
 	ops, event := x.Recorder.History.Ops, x.World.Event()
 	x.World.OnEvent(event+overrunPoll, w.poll)
+
+	if x.World.BufferedBytes() > maxBufferedBytes {
+		x.isOutOfMemory = true
+		x.World.LimitEvents(event - 1)
+	}
 
 	if len(ops) == 0 {
 		w.setupEvents, w.idleSince = event, event
@@ -65,6 +74,10 @@ func (w *overrunWatch) limit() uint64 {
 func (r *Result) overrunVerdict() checkers.Verdict {
 	v := checkers.Verdict{Check: "events", Result: checkers.Broken}
 	v.What = fmt.Sprintf("the run was stopped at its limit of events, after %s; a process may be looping", format.Count(r.Events))
+	if r.OutOfMemory {
+		v.What = fmt.Sprintf("the run was stopped at its limit of memory, with over %s in unread messages and buffers; a process may send without waiting for replies",
+			format.Bytes(maxBufferedBytes))
+	}
 	if r.TooSlow { // its settings may be the cause
 		v.Result = checkers.Undecided
 	}

@@ -87,7 +87,7 @@ func (x *Checked) noteSlowness(r *Result, v checkers.Verdict) checkers.Verdict {
 	if !v.Green() {
 		// Idle servers keep their timers running, so a long simulated time alone uses up events.
 		isSlow := x.Timers+x.Settings.Think >= time.Second || x.slowness.Excused(0, x.World.Now()) > x.World.Now()/10
-		if r.Why != sim.TooMany || !isSlow || x.CrashLoop() != nil || x.isOverdue() || x.Unfinished != "" {
+		if r.Why != sim.TooMany || r.OutOfMemory || !isSlow || x.CrashLoop() != nil || x.isOverdue() || x.Unfinished != "" {
 			return v
 		}
 

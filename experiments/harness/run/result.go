@@ -35,6 +35,8 @@ type Result struct {
 	Stall       Stall  // if the check "progress" failed
 	Overloaded  bool   // a client was slow, but not stuck
 	TooSlow     bool   // the run reached a limit, perhaps only because of slow settings or a late fault
+	// OutOfMemory says that the limit which stopped the run was that of memory.
+	OutOfMemory bool
 
 	// PorcupineOps is how many operations porcupine found linearizable.
 	PorcupineOps uint64
