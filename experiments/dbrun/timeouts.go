@@ -11,33 +11,56 @@ import (
 	"tornpage/faults"
 )
 
-// describeUnfitTimeout names a setting with which the servers may be unable to work together, or returns "".
-func (x *checkedRun) describeUnfitTimeout() string {
-	roundTrip := x.Env.Hardware.RoundTrip()
+// findTimeout returns the first of the design's network timeouts that the plan sets to a matching value, as KEY=VALUE, or "".
+// The defaults follow the network, and 0 means no limit.
+func (x *checkedRun) findTimeout(matches func(time.Duration) bool) string {
 	for _, s := range x.Spec.Design.Settings {
 		if !s.NetworkTimeout {
 			continue
 		}
 
 		text, _ := faults.Lookup(x.Plan.Config, s.Key)
-		switch value, _ := time.ParseDuration(text); {
-		case value == 0: // no limit, or the default, which follows the network
-		case value <= roundTrip:
-			return fmt.Sprintf("%s=%v is too short for a network whose round trip takes about %v", s.Key, value, roundTrip)
-		case value > x.check.Limit(0, x.Spec.Patience()):
-			return fmt.Sprintf("%s=%v is longer than the checks wait for a server", s.Key, value)
+		if value, _ := time.ParseDuration(text); value > 0 && matches(value) {
+			return fmt.Sprintf("%s=%v", s.Key, value)
 		}
 	}
 	return ""
 }
 
-// Hopeless reports whether a run without faults has long been stuck under an unfit timeout.
+func (x *checkedRun) isTooShort(timeout time.Duration) bool {
+	return timeout <= x.Env.Hardware.RoundTrip()
+}
+
+func (x *checkedRun) isTooLong(timeout time.Duration) bool {
+	return timeout > x.check.Limit(0, x.Spec.Patience())
+}
+
+// describeUnfitTimeout names a setting with which the servers may be unable to work together, or returns "".
+func (x *checkedRun) describeUnfitTimeout() string {
+	if short := x.findTimeout(x.isTooShort); short != "" {
+		return fmt.Sprintf("%s is too short for a network whose round trip takes about %v", short, x.Env.Hardware.RoundTrip())
+	}
+	if long := x.findTimeout(x.isTooLong); long != "" {
+		return long + " is longer than the checks wait for a server"
+	}
+	return ""
+}
+
+// Hopeless reports whether a run has long been stuck under an unfit timeout, with no fault in effect.
 func (x *checkedRun) Hopeless() bool {
-	since := x.check.FinalCrashAt
+	since, hasFaults := x.check.FinalCrashAt, len(x.Plan.Steps) > 0
 	if ops := x.Recorder.History.Ops; len(ops) > 0 {
 		since = max(since, ops[len(ops)-1].Start)
 	}
-	return len(x.Plan.Steps) == 0 && x.World.Now() > since+run.LoadBound+200*x.Env.Hardware.RoundTrip() && x.describeUnfitTimeout() != ""
+	if hasFaults {
+		since = max(since, x.QuietAt, x.FaultsChangedAt)
+	}
+	if x.World.Now() <= since+run.LoadBound+200*x.Env.Hardware.RoundTrip() {
+		return false
+	}
+
+	// After a fault, the servers may still be waiting out a long timeout.
+	return x.findTimeout(x.isTooShort) != "" || !hasFaults && x.findTimeout(x.isTooLong) != ""
 }
 
 // isOnlyUnavailable reports whether a run has failed in a way that an unfit setting can cause, which a wrong answer is not.
