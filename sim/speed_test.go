@@ -141,6 +141,10 @@ func TestQueuedDiskRequestsContinueAtThePresentSpeed(t *testing.T) {
 				l.SetSlowDisk("a-m", c.slow, 100_000)
 				l.must(t, l.Now()+time.Second)
 				l.SetSlowDisk("a-m", c.slow, 1)
+
+				disk, err := l.Disk("a-m", c.slow)
+				require.NoError(t, err)
+				require.NotZero(t, disk.Stats().Struck[simdisk.Slow])
 			})
 			require.InDelta(t, healthy[0]+time.Second, slowed[0], float64(time.Millisecond))
 			require.Equal(t, healthy[1], slowed[1])

@@ -139,8 +139,9 @@ func (v *device) flush(at int64) int64 {
 	return v.slowed(at + v.barrier.draw(host.Mix(v.key+v.draws*k1))*v.slow)
 }
 
-// slowed notes a command that completes at done if the device is slow.
+// slowed notes a command that completes at done, and counts it if the device is slow.
 func (v *device) slowed(done int64) int64 {
+	v.idleAt = max(v.idleAt, done)
 	if v.slow > 1 {
 		v.struckSlow++
 	}

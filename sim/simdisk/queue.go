@@ -8,6 +8,7 @@ type queue struct {
 	next   uint32
 	opsAt  int64 // when the operation budget has room
 	busAt  int64 // when the channel is free
+	idleAt int64 // when the last command completes
 	last   uint64
 	lastAt int64 // file and offset where the last command ended
 

@@ -19,8 +19,12 @@ func (d *Disk) SetSlow(now int64, factor uint32) {
 		return
 	}
 
+	if change.To > change.From && q.idleAt > now {
+		d.dev.struckSlow++
+	}
+
 	q.slow, q.changes = change.To, append(q.changes, change)
-	q.opsAt, q.busAt = change.Move(q.opsAt), change.Move(q.busAt)
+	q.opsAt, q.busAt, q.idleAt = change.Move(q.opsAt), change.Move(q.busAt), change.Move(q.idleAt)
 	for _, times := range [][]int64{q.slots[:], q.sent} {
 		for i := range times {
 			times[i] = change.Move(times[i])
