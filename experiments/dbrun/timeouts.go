@@ -48,19 +48,20 @@ func (x *checkedRun) describeUnfitTimeout() string {
 
 // Hopeless reports whether a run has long been stuck under an unfit timeout, with no fault in effect.
 func (x *checkedRun) Hopeless() bool {
-	since, hasFaults := x.check.FinalCrashAt, len(x.Plan.Steps) > 0
+	since := x.check.FinalCrashAt
 	if ops := x.Recorder.History.Ops; len(ops) > 0 {
 		since = max(since, ops[len(ops)-1].Start)
 	}
-	if hasFaults {
-		since = max(since, x.QuietAt, x.FaultsChangedAt)
-	}
-	if x.World.Now() <= since+run.LoadBound+200*x.Env.Hardware.RoundTrip() {
-		return false
+
+	patience := run.LoadBound + 200*x.Env.Hardware.RoundTrip()
+	if len(x.Plan.Steps) == 0 {
+		return x.World.Now() > since+patience && x.describeUnfitTimeout() != ""
 	}
 
-	// After a fault, the servers may still be waiting out a long timeout.
-	return x.findTimeout(x.isTooShort) != "" || !hasFaults && x.findTimeout(x.isTooLong) != ""
+	// After a fault, the servers may be waiting out a long timeout, and the setup or the audit may just be slow.
+	since = max(since, x.QuietAt, x.FaultsChangedAt, x.check.LastCommitAt())
+	isAuditing := x.check.PoweredOff && x.check.Unfinished == ""
+	return x.World.Now() > since+patience && !isAuditing && x.findTimeout(x.isTooShort) != ""
 }
 
 // isOnlyUnavailable reports whether a run has failed in a way that an unfit setting can cause, which a wrong answer is not.

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -108,6 +109,9 @@ func (sc tuner) Fit(p faults.Plan, c run.Overrides) faults.Plan {
 		}
 
 		drawn, _ := faults.Lookup(p.Config, s.Key)
+		if s.NetworkTimeout { // the plan then shows the value
+			drawn = cmp.Or(drawn, s.Default)
+		}
 		if value, ok := multiply(drawn, factor); ok {
 			p.Config = faults.WithValues(p.Config, faults.KV{Key: s.Key, Value: value})
 		}

@@ -28,9 +28,9 @@ func readSettings(v *scenario.Values) (s settings) {
 	s.Pgpool = setting("cache.mode", "safe never serves a stale row; pgpool invalidates as pgpool-II does").Choice("safe", "safe", "pgpool") == "pgpool"
 	s.proxies = int(setting("cache.proxies", "proxies that clients use; 0: two in safe mode, one in pgpool mode").Sometimes("1").Measured("1").Int(0, 0, 16))
 	s.Lease = setting("cache.lease", "safe mode: how long an unreachable proxy can delay a commit").
-		NetworkTimeout().Draw("40ms", "10ms", "100ms").Measured("250ms").Duration(40*time.Millisecond, time.Millisecond, 10*time.Second)
+		SoftTimeout().Draw("40ms", "10ms", "100ms").Measured("250ms").Duration(40*time.Millisecond, time.Millisecond, 10*time.Second)
 	s.Timeout = setting("cache.timeout", "how long a proxy waits for memcached or a lease").
-		NetworkTimeout().Draw("30ms", "5ms").Measured("500ms").Duration(30*time.Millisecond, time.Millisecond, time.Minute)
+		SoftTimeout().Draw("30ms", "5ms").Measured("500ms").Duration(30*time.Millisecond, time.Millisecond, time.Minute)
 	s.slowRead = setting("cache.slow-read", "half of the key-value reads take up to this much longer, like expensive queries").
 		Needs(scenario.Keys).Draw("20ms", "0s", "5ms").Duration(0, 0, time.Second)
 	s.Disabled = !setting("memory_cache_enabled", "off: the proxies only relay").Sometimes("off").Bool(true)

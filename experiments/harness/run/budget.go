@@ -125,6 +125,9 @@ type commitStreak struct {
 	hasEnded   bool
 }
 
+// LastCommitAt returns when the server was last seen to commit, in its first streak after the faults.
+func (x *Checked) LastCommitAt() time.Duration { return x.queue.lastCommit }
+
 func (x *Checked) pollClients() {
 	if x.Inspector == nil {
 		return

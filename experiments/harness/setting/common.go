@@ -84,7 +84,7 @@ func ReadClients(v *Values) (s Basics) {
 	s.Deletes = Optional(v.Param("deletes", "deletes among every six row writes").Needs(Tables)).Int(1, 0, 6)
 	s.Groups = Optional(v.Param("mix", "all: every kind of write; groups: multi-key puts only")).Choice("all", "all", "groups") == "groups"
 	s.Horizon = v.Param("horizon", "when recovery starts if the plan fixes no end of its faults").In(^Measured).Duration(time.Second, 0, longestRun)
-	s.Timeout = v.Param("timeout", "how long a client waits for a response").NetworkTimeout().Measured("30s").Runtime().Duration(150*time.Millisecond, time.Millisecond, time.Minute)
+	s.Timeout = v.Param("timeout", "how long a client waits for a response").SoftTimeout().Measured("30s").Runtime().Duration(150*time.Millisecond, time.Millisecond, time.Minute)
 	s.Soak = Optional(v.Param("soak", "long run: paced until the horizon, without faults or history")).In(^Measured).Bool(false)
 	s.Rate = Optional(v.Param("rate", "transactions per second of all clients; 0: unlimited")).In(Long|Measured).Measured("0").Runtime().Int(50, 0, 1_000_000)
 	s.Journal = Optional(v.Param("history.keep", "rows kept in the journal table during a long run")).In(Long).Int(10_000, 1, 1<<40)

@@ -96,7 +96,7 @@ func (h Hardware) Growth(s Setting) int {
 	switch {
 	case s.GrowsWithLatency:
 		return h.NetworkSlowdown()
-	case s.NetworkTimeout:
+	case s.NetworkTimeout, s.SoftTimeout:
 		return h.TimeoutFactor()
 	}
 	return 1

@@ -38,6 +38,7 @@ type Setting struct {
 	Occasional []string // values that a few correlated plans take; see Field.Sometimes
 
 	NetworkTimeout   bool // see Field.NetworkTimeout
+	SoftTimeout      bool // see Field.SoftTimeout
 	GrowsWithLatency bool // see Field.GrowsWithLatency
 
 	File bool // its value names a file; see PinFile
@@ -167,6 +168,9 @@ func (f Field) Runtime() Field { f.setting.Runtime = true; return f }
 // On a slow network, its default and the values that a hunt draws grow by Hardware.Growth.
 func (f Field) NetworkTimeout() Field { f.setting.NetworkTimeout = true; return f }
 
+// SoftTimeout marks a duration that grows like a NetworkTimeout, but which the servers can work with however short it is.
+func (f Field) SoftTimeout() Field { f.setting.SoftTimeout = true; return f }
+
 // GrowsWithLatency marks a limit that must be in proportion to the network's latency, such as a send window.
 // A hunt that sets a slow network multiplies the value that it draws by Hardware.NetworkSlowdown.
 func (f Field) GrowsWithLatency() Field { f.setting.GrowsWithLatency = true; return f }
@@ -243,7 +247,8 @@ func (f Field) Duration(def, least, most time.Duration) time.Duration {
 	value := readQuantity(f, (*faults.Values).Duration, faults.FormatDuration, def, least, most)
 
 	_, given := f.values.line(f.setting.Line)
-	if _, isGiven := faults.Lookup(given, f.setting.Key); isGiven || !f.setting.NetworkTimeout || value == 0 {
+	_, isGiven := faults.Lookup(given, f.setting.Key)
+	if isTimeout := f.setting.NetworkTimeout || f.setting.SoftTimeout; isGiven || !isTimeout || value == 0 {
 		return value
 	}
 

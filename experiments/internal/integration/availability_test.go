@@ -232,7 +232,7 @@ func TestServiceSaysWhichTimeoutsItExcused(t *testing.T) {
 func TestDatabaseThatCannotRecoverFailsProgress(t *testing.T) {
 	for name, plan := range map[string]string{
 		"streaming/register": "config standby.sender-timeout=0s standby.receiver-timeout=0s standby.status-interval=0s\nat 200ms for 50ms power-off db-m",
-		"lake/register":      "config net.cross=40ms",
+		"lake/register":      "config net.cross=40ms lake.timeout=100ms lake.offline=150ms",
 	} {
 		worst := measureText(t, name, plan).Worst()
 		require.Equal(t, "progress", worst.Check, name)
