@@ -10,7 +10,7 @@ export GOGC=400 # the compiler and the linters spend much of their time collecti
 GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=full"
 export GOFLAGS
 
-release=ec9d13ea # programs that follow its manual must keep working
+release=ea5f7a41 # programs that follow its manual must keep working
 
 # .ci/run skips these tests of the full tier, and .ci/soak runs them. Those of the first line compile
 # large programs, and the others repeat runs or simulate for long.

@@ -64,6 +64,7 @@ func TestFilesOfReleases(t *testing.T) {
 		"869e28fd": {"indexed-standby.plan", "indexed-quorum.plan"},
 		"e7da6164": {"commit-delay.plan", "rebuild-quorum.plan"},
 		"ec9d13ea": {"one-zone.plan"},
+		"ea5f7a41": {"nine.plan"},
 	} {
 		t.Run(release, func(t *testing.T) { checkReleasedFiles(t, release, plans...) })
 	}

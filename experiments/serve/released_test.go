@@ -87,6 +87,7 @@ func TestDataDirectoriesOfReleasesOpen(t *testing.T) {
 		"ndb-bills":       {"ndb-killed"},
 		"quorum-869e28fd": {"quorum-killed"},
 		"lake-e7da6164":   {"lake-killed"},
+		"lake-ea5f7a41":   {"lake-killed"},
 	} {
 		t.Run(folder, func(t *testing.T) { checkArchives(t, folder, archives...) })
 	}
