@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/internal/testtier"
 )
 
 // No check fails on any of these inputs, but only some have the evidence that a pass needs.
@@ -18,6 +19,7 @@ func TestPassNeedsEvidence(t *testing.T) {
 		inVain   = "tornpage plan 1\nscenario failover/register ops=40\nseed 1\nat 50ms switchover db\n"
 		outage   = local + "at 10ms for 20ms power-off db-m\n"
 		demand   = local + "config demand=durable-disk-loss\n"
+		onlyRead = "tornpage plan 1\nscenario local/register clients=1 ops=1 writes=0 after=0 think=20ms timeout=20ms\nseed 1\nat 3ms for 300ms pause db\n"
 		write    = "0 :invoke :write 1\n0 :ok :write 1\n"
 		noWrite  = "0 :invoke :write 1\n0 :info :write 1\n"
 		noRead   = "1 :invoke :read nil\n1 :fail :read nil\n"
@@ -48,6 +50,8 @@ func TestPassNeedsEvidence(t *testing.T) {
 		{"hunt --seeds 2", demand, app.ExitUnknown, "it needs a step such as"},
 		{"run --set writes=0", local, app.ExitUnknown, "no write took effect"},
 
+		{"run --seeds 8", onlyRead, app.ExitUnknown, "no write took effect"}, // some seeds lack even their read
+
 		{"check", write + noRead, app.ExitUnknown, "no read succeeded"},
 		{"check", noWrite + readNil, app.ExitUnknown, "no write took effect"},
 		{"check", appended, app.ExitUnknown, "no read succeeded"},
@@ -72,4 +76,37 @@ func TestResumedHuntKeepsItsGaps(t *testing.T) {
 		require.Equal(t, app.ExitUnknown, code, stderr)
 		require.Contains(t, stderr, "took no effect")
 	}
+}
+
+func TestScriptsNeedAWriteThatChangesARow(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	writeText(t, "init.sql", "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0);")
+	const files = " local/sql --set sql.init=init.sql --set sql.script=txn.sql"
+	const study = "study" + files + " --set rate=300 --duration 2s --seeds 1 --crashes 0 --no-alternatives"
+
+	writeText(t, "txn.sql", "UPDATE t SET n = n + 1 WHERE id = 2;")
+	for _, command := range []string{"run" + files, "hunt --seeds 2" + files, "run --real" + files, study} {
+		_, stderr := expectExit(t, app.ExitUnknown, command)
+		require.Contains(t, stderr, "no write took effect", command)
+	}
+
+	writeText(t, "txn.sql", "\\set id random(1, 50)\nUPDATE t SET n = n + 1 WHERE id = :id;")
+	stdout, stderr := expectExit(t, app.ExitClean, study)
+	require.Contains(t, strings.Join(strings.Fields(stdout+stderr), " "), "of the writing transactions changed a row")
+
+	writeText(t, "txn.sql", "SELECT n FROM t;")
+	expectExit(t, app.ExitClean, "run"+files)
+}
+
+func TestStudyOfAFailedSwitchoverIsInconclusive(t *testing.T) {
+	testtier.FullOnly(t)
+	study := strings.Fields("study failover/tpcb --set keys=2000 --set clients=2 --set rate=50 --duration 2s --seeds 1 --crashes 0 --no-alternatives")
+	study = append(study, "--fault", "at 500ms switchover db2")
+	_, stderr, code := call(study...)
+	require.Equal(t, app.ExitClean, code, stderr)
+
+	_, stderr, code = call(append(study, "--fault", "at 100ms for 1800ms kill db2")...)
+	require.Equal(t, app.ExitUnknown, code, stderr)
+	require.Contains(t, stderr, `switchover db2" took no effect`)
 }

@@ -41,9 +41,10 @@ type Config struct {
 	FillSecret func([]byte)
 	// Branches, if set, are served as further databases. The backend must then be a db.WALReporter.
 	Branches db.Branches
-	// WALDiffers and OnCommit are as in sql.Config.
+	// WALDiffers, OnCommit and OnWriteEnd are as in sql.Config.
 	WALDiffers func(reason string)
 	OnCommit   func(application string)
+	OnWriteEnd func(isEffective bool)
 }
 
 // Observable is a backend that follows the SQL sessions that use it, as the query
@@ -87,7 +88,7 @@ type Server struct {
 // If the backend is a replica, every transaction is read-only.
 func Serve(m host.Machine, port host.Port, backend db.Backend, cfg Config) *Server {
 	cfg.MaxConnections = cmp.Or(cfg.MaxConnections, MaxConnections)
-	sqlConfig := sql.Config{SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret, OnCommit: cfg.OnCommit,
+	sqlConfig := sql.Config{SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret, OnCommit: cfg.OnCommit, OnWriteEnd: cfg.OnWriteEnd,
 		AsyncCommit: cfg.AsyncCommit, CommitLevel: cfg.CommitLevel, MemoryLimit: cfg.MemoryLimit, WALDiffers: cfg.WALDiffers}
 	if cfg.FillSecret == nil {
 		r := m.Rand("pgwire.secret", 0)

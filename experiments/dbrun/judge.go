@@ -15,15 +15,11 @@ import (
 // It is also 0 if a step of the plan met no client, because the guarantee may not hold under that step.
 func Judge(m *run.Traced, g scenario.Guarantees) checkers.Verdict {
 	v := judge{Traced: m, checks: m.Checks()}.guarantee(g)
-	if v.Green() && (m.HasUntestedStep() || !v.Vacuous() && !hasCommit(m)) {
+	hasCommit := m.Writes.Effective > 0 // otherwise every read is right, in any order
+	if v.Green() && (m.HasUntestedStep() || !v.Vacuous() && !hasCommit) {
 		return nothingJudged("operation")
 	}
 	return v
-}
-
-// hasCommit reports whether a client changed anything. Otherwise every read is right, in any order.
-func hasCommit(m *run.Traced) bool {
-	return slices.ContainsFunc(m.History.Ops, func(op checkers.Op) bool { return m.Record().IsCommit(&op) })
 }
 
 func (j judge) guarantee(g scenario.Guarantees) checkers.Verdict {

@@ -153,28 +153,13 @@ func (n *node) listener() (l oshost.RawListener, err error) {
 
 func (n *node) sqlConfig() pgwire.Config {
 	cfg := pgwire.Config{MaxConnections: n.MaxConnections, SharedCatalog: n.env.Endpoints.SharedCatalog,
-		AsyncCommit: n.env.Settings.AsyncCommit, CommitLevel: string(commitLevel(n.env)),
+		AsyncCommit: n.env.Settings.AsyncCommit, CommitLevel: string(n.env.CommitLevel()),
 		MemoryLimit: sqlMemoryLimit(n.env.Settings.Compute.Pool.Frames),
 		FillSecret:  func(key []byte) { _, _ = rand.Read(key) }, SessionDefaults: n.Defaults}
 	if n.Auth != nil {
 		cfg.Authenticate = n.Auth.begin
 	}
 	return cfg
-}
-
-// commitLevel returns what the design makes a synchronous commit wait for.
-func commitLevel(env *scenario.Env) scenario.CommitLevel {
-	switch {
-	case env.Offers.Has(scenario.EpochCommits):
-		return scenario.CommitAsync
-	case env.RemoteApply:
-		return scenario.CommitApplied
-	case env.RemoteWrite:
-		return scenario.CommitWritten
-	case env.AsyncStandby && scenario.ReadCommitLevel(env.Values) == scenario.CommitLocal:
-		return scenario.CommitLocal
-	}
-	return scenario.CommitFlushed
 }
 
 // serveSQL accepts clients for as long as the backend serves. At other times they

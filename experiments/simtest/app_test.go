@@ -74,7 +74,8 @@ func TestAppValuesAndErrors(t *testing.T) {
 			assert.EqualValues(t, 1, count)
 		}
 		assert.ErrorIs(t, s.Replica.QueryRow(`SELECT 1 FROM v WHERE id < 0`).Scan(&id), sql.ErrNoRows)
-		assert.ErrorContains(t, s.DB.QueryRow(`SELECT $1::int`, 1, 2).Err(), "SQLSTATE 08P01")
+		_, err = s.DB.Exec(`CREATE TABLE v (n int)`)
+		assert.ErrorContains(t, err, "SQLSTATE 42P07")
 
 		_, err = s.DB.Exec(`INSERT INTO v (i) VALUES ($1)`, -1)
 		if e, ok := errors.AsType[*pgconn.PgError](err); assert.True(t, ok, err) {
@@ -174,16 +175,32 @@ func TestAppMistakes(t *testing.T) {
 		}
 	}
 
+	// reads lets every operation succeed, whatever becomes of its statement.
+	reads := func(mistake func(*simtest.Session) error) func(*simtest.Session) error {
+		return func(s *simtest.Session) error {
+			_ = mistake(s)
+			return exec("SELECT * FROM t")(s)
+		}
+	}
+	const noWrite = "inconclusive: no write took effect"
+
 	for _, c := range []struct {
 		want, schema string
 		operation    func(*simtest.Session) error
 	}{
 		{"App needs an Operation", oneTable, nil},
 		{"Schema:2: syntax error", oneTable + ";\nCREATE TABEL u (n int)", insert},
-		{`SQL cannot run: ERROR: relation "t" does not exist`, "", insert},
+		{`SQL cannot run: relation "t" does not exist`, "", insert},
 		{"SQLSTATE 0A000", oneTable, exec("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM t")},
 		{"last error was: ERROR: division by zero", oneTable, exec("SELECT 1 / 0")},
 		{"inconclusive: no operation of the application", oneTable, func(*simtest.Session) error { return nil }},
+		{"last error of a statement was: null value", "CREATE TABLE t (n bigint, m int NOT NULL)", reads(insert)},
+		{noWrite, oneTable, reads(exec("UPDATE t SET n = 1"))},
+		{noWrite, oneTable, reads(exec("INSERT INTO t VALUES ('one')"))},
+		{noWrite, oneTable, reads(exec("BEGIN; INSERT INTO t VALUES (1); ROLLBACK"))},
+		{noWrite, oneTable, reads(exec("BEGIN; SAVEPOINT s; INSERT INTO t VALUES (1); ROLLBACK TO s; COMMIT"))},
+		{`in "DELETE FROM u"`, oneTable, sometimes(reads(exec("DELETE FROM u")))},
+		{"unable to encode", oneTable, sometimes(reads(func(s *simtest.Session) error { return s.DB.QueryRow(`SELECT $1::int`, struct{}{}).Err() }))},
 		{"panic broken", oneTable, func(s *simtest.Session) error {
 			return inTransaction(s.DB, func(*sql.Tx) error { panic("out of stock") })
 		}},
@@ -197,7 +214,7 @@ func TestAppMistakes(t *testing.T) {
 			running.Wait()
 			return err
 		}},
-		{"cannot run: no such", oneTable, sometimes(func(s *simtest.Session) error { return fmt.Errorf("no such: %v", exec("SELECT m FROM t")(s)) })},
+		{`column "m" does not exist`, oneTable, sometimes(func(s *simtest.Session) error { return fmt.Errorf("no such: %v", exec("SELECT m FROM t")(s)) })},
 		{"08P01", oneTable, sometimes(func(s *simtest.Session) error { return s.DB.QueryRow(`SELECT $1::int, $2::int`, 1).Err() })},
 		{"destination arguments", oneTable, sometimes(func(s *simtest.Session) error { return s.DB.QueryRow(`SELECT 1, 2`).Scan(new(int)) })},
 		{"with its transaction open", oneTable, func(s *simtest.Session) error {
@@ -231,6 +248,15 @@ func TestAppMistakes(t *testing.T) {
 			builtin(t, "seeds=2 shrink=0", "local/sql", app(c.schema, c.operation)).requireFailure(t, c.want)
 		})
 	}
+
+	t.Chdir(t.TempDir())
+	blindInvariant := simtest.App(func() simtest.Application {
+		return simtest.Application{Schema: oneTable, Operation: insert, Invariant: func(db *sql.DB) error {
+			_ = expectZero(db, "SELECT count(m) FROM t")
+			return nil
+		}}
+	})
+	builtin(t, "seeds=1 shrink=0", "local/sql", blindInvariant).requireFailure(t, `column "m" does not exist`)
 
 	t.Chdir(t.TempDir())
 	sharesDB := simtest.App(func() simtest.Application {

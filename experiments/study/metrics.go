@@ -116,6 +116,8 @@ type Point struct {
 	Waits   map[string]float64 `json:"waits"` // average active sessions by wait event
 	Series  []Sample           `json:"series"`
 	Unfired []string           `json:"unfired_faults,omitempty"` // they never acted, or hit nothing
+	// Writes counts the writing transactions of a script.
+	Writes run.Writes `json:"writes,omitzero"`
 	// Checkpoints are the times at which checkpoints began, in seconds since the start of the window.
 	Checkpoints []float64 `json:"checkpoint_times_s,omitempty"`
 
@@ -190,7 +192,7 @@ func NewPoint(r *run.Result, extra ...Metric) (Point, error) {
 
 // windowPoint is the part of NewPoint that needs nothing of a run but its window.
 func windowPoint(trial Trial, m *bench.Measurement, extra []Metric) Point {
-	p := Point{Trial: trial, Metrics: standardMetrics(m), Waits: map[string]float64{}, WALCopies: figures.Copies(m)}
+	p := Point{Trial: trial, Metrics: standardMetrics(m), Waits: map[string]float64{}, WALCopies: figures.Copies(m), Writes: m.Writes}
 	for _, metric := range extra {
 		if v := metric.Value(m); !math.IsNaN(v) && !math.IsInf(v, 0) {
 			p.Metrics[metric.Key] = v

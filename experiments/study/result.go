@@ -189,19 +189,10 @@ func (r *Result) Failed() bool {
 
 func (r *Result) summarize() {
 	r.Withheld = summarizeArms(r.Arms)
-	r.Gaps = nil
 	for _, a := range r.Arms {
 		a.judge(r.VoidedBy)
-		r.Gaps = append(r.Gaps, a.findGaps()...)
 	}
-
-	// That a fault stops some arms and not others is a result.
-	mayHaveCommitted := func(a *Arm) bool {
-		return len(a.Points) == 0 || slices.ContainsFunc(a.Points, func(p *Point) bool { return p.Metrics[Throughput] > 0 })
-	}
-	if len(r.Arms) > 0 && !slices.ContainsFunc(r.Arms, mayHaveCommitted) && r.Arms[0].estimate == nil {
-		r.Gaps = append(r.Gaps, pass.Gap{Reason: "no transaction committed", Next: "raise --duration, or end the faults within it"})
-	}
+	r.Gaps = r.findGaps()
 
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
 	r.ScaleDependence = r.findScaleDependence()

@@ -72,7 +72,7 @@ func TestStudyWithoutEvidenceIsInconclusive(t *testing.T) {
 	r.summarize()
 	require.Len(t, r.Gaps, 2)
 	assert.Contains(t, r.answer(), "inconclusive: fill=80: a run with seed 7 did not finish")
-	assert.Contains(t, r.Gaps[1].Reason, "took no effect in any seed")
+	assert.Contains(t, r.Gaps[1].Reason, `fill=90: the fault "at 1s kill db" took no effect`)
 }
 
 func TestOnlyComparedDesignsHaveErrors(t *testing.T) {

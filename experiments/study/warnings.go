@@ -9,7 +9,6 @@ import (
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 	"tornpage/internal/format"
-	"tornpage/internal/pass"
 )
 
 func (r *Result) warn(format string, args ...any) {
@@ -45,27 +44,8 @@ func (r *Result) addWarnings() {
 	}
 }
 
-// findGaps returns what the arm lacks for a pass.
-func (a *Arm) findGaps() (gaps pass.Gaps) {
-	for i, p := range a.Points {
-		var own pass.Gaps
-		for _, fault := range p.Unfired {
-			own = append(own, pass.Gap{Reason: fmt.Sprintf("%s: the fault %q took no effect in any seed", a.Name, fault),
-				Next: "make sure that it begins within --duration, and that it meets a message or a disk call; or remove it"})
-		}
-		if i == 0 {
-			gaps = own
-		}
-		gaps = gaps.Shared(own)
-	}
-
-	crashes := a.crashes()
-	if i := slices.IndexFunc(crashes, Trial.isUnfinished); i >= 0 {
-		gaps = append(gaps, pass.Gap{Reason: fmt.Sprintf("%s: a run with seed %d did not finish its checks", a.Name, crashes[i].Seed),
-			Next: "add --plans DIR, and replay that run's plan to see why"})
-	}
-	return gaps
-}
+// fewEffectiveWrites is the number of writing transactions of which at least one should change a row.
+const fewEffectiveWrites = 10
 
 func (r *Result) warnAboutPoints(a *Arm) {
 	if i := slices.IndexFunc(a.Points, (*Point).unexplained); i >= 0 {
@@ -80,6 +60,10 @@ func (r *Result) warnAboutPoints(a *Arm) {
 		}
 		if p.Metrics[Throughput] == 0 {
 			r.warn("%s: no transaction committed in at least one run", a.Name)
+		}
+		if w := p.Writes; w.Effective*fewEffectiveWrites < w.Tried {
+			r.warn("%s: in at least one run, under one in %d of the writing transactions changed a row and committed, "+
+				"so the figures hardly measure writes; make sure that the writes match a row", a.Name, fewEffectiveWrites)
 		}
 		if p.Metrics[Errors] > 0 && !a.run.HasFaults() {
 			r.warn("%s: clients saw timeouts or errors although no fault was injected; see %s", a.Name, Errors)

@@ -30,26 +30,30 @@ const (
 
 // Gaps returns the controls that keep a search without failures from being a pass.
 // atomicOnly is how the caller's user sets Promises.AtomicOnly.
-func Gaps(controls []Control, atomicOnly string) (gaps pass.Gaps) {
+func Gaps(controls []Control, atomicOnly string) pass.Gaps {
+	var evidence pass.Evidence
+
 	// A check that accepts an empty directory is blind to everything, so that comes first.
 	for _, c := range slices.Backward(controls) {
+		need := pass.Need{Fact: pass.Fact{Kind: pass.Rejection, Name: c.Name}, Reason: c.Text}
 		switch {
-		case c.IsGap && c.Name == EmptyDirectory:
-			gaps = append(gaps, pass.Gap{
-				Reason: "the check accepts an empty directory",
-				Next:   "let it fail if a file or acknowledged work is missing",
-			})
-		case c.IsGap && c.seesNoDamage:
-			gaps = append(gaps, pass.Gap{Reason: c.Text, Next: "let it read the files, and fail unless they have their old or their new contents"})
-		case c.IsGap && c.Name == LostWork:
-			gaps = append(gaps, pass.Gap{
-				Reason: c.Text,
-				Next: "acknowledge each commit, and let the check fail if acknowledged work is missing; " +
-					"if the program promises no durability, use " + atomicOnly,
-			})
+		case c.Name == EmptyDirectory:
+			need.Reason, need.Next = "the check accepts an empty directory", "let it fail if a file or acknowledged work is missing"
+		case c.seesNoDamage:
+			need.Next = "let it read the files, and fail unless they have their old or their new contents"
+		case c.Name == LostWork:
+			need.Next = "acknowledge each commit, and let the check fail if acknowledged work is missing; " +
+				"if the program promises no durability, use " + atomicOnly
+		default:
+			continue
+		}
+
+		evidence.Need(need)
+		if !c.IsGap {
+			evidence.Show(need.Fact)
 		}
 	}
-	return gaps
+	return evidence.Gaps()
 }
 
 // Promises holds what the user has said about a program, because no recording shows it.

@@ -1,20 +1,14 @@
 // Package pass has the rule by which every command and Go test calls a result a pass.
 //
-// That no check has failed is not enough. A pass also needs evidence:
-//
-//   - Every run that was started has finished.
-//   - The checks have judged what the command is for.
-//   - Over several seeds, each step that the user wrote has taken effect in one of them.
-//
-// Whatever is missing is a Gap, and a result without a failure but with a gap is inconclusive.
+// That no check has failed is not enough. Each run returns its Evidence: the facts that it has shown,
+// and the facts that a pass needs, such as a committed write or an effect of each step that the user wrote.
+// Several runs have the union of both sets. A need that no run has met is a Gap, and a result without
+// a failure but with a gap is inconclusive.
 package pass
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
-// Gap is evidence that a test lacks.
+// Gap describes a need that no run has met.
 type Gap struct {
 	Reason string `json:"reason"` // a clause, such as "no read succeeded"
 	Next   string `json:"next"`   // what the user can do about it
@@ -23,11 +17,12 @@ type Gap struct {
 // Gaps is all that a test lacks. Only a test without gaps can pass.
 type Gaps []Gap
 
-// Shared returns the gaps that two tests have together. Either one can supply what the other lacks.
-func (g Gaps) Shared(other Gaps) Gaps {
-	return slices.DeleteFunc(slices.Clone(g), func(gap Gap) bool {
-		return !slices.ContainsFunc(other, func(o Gap) bool { return o.Reason == gap.Reason })
-	})
+// Reasons returns the reason of each gap.
+func (g Gaps) Reasons() (reasons []string) {
+	for _, gap := range g {
+		reasons = append(reasons, gap.Reason)
+	}
+	return reasons
 }
 
 // Summary gives the first reason for a headline, and says if there are more.

@@ -278,6 +278,9 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	m.timeStall()
 	m.metrics.Active, m.ended = false, true
 	m.countSince(before)
+	if writes := m.Recorder.Writes; writes != nil {
+		m.Writes = *writes
+	}
 	m.countStorageWAL(log)
 	m.checkVisibleImages()
 	m.Writer, m.Devices = m.waits.Process(), m.utilizationSince(busy)

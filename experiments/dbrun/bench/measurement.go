@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/harness/run"
 	"tornpage/sim"
 )
 
@@ -18,6 +19,7 @@ type Measurement struct {
 	Aborts   uint64            // deadlocks, serialization failures and other conflicts
 	Errors   uint64            // broken connections, timeouts and storage errors
 	ByType   map[string]uint64 // Commits by transaction type
+	Writes   run.Writes        // only of a workload whose writes can miss their rows, such as a script
 
 	TransactionLatency *hdrhistogram.Histogram // at the client; with a rate, from the scheduled start
 	CommitLatency      *hdrhistogram.Histogram // at the writer, from the commit record to its acknowledgement

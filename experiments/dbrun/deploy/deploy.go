@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/pass"
 	"tornpage/sim"
 )
 
@@ -36,6 +37,7 @@ type Deployed struct {
 	Plan     faults.Plan
 	Verdicts []checkers.Verdict
 	History  *checkers.History
+	Evidence pass.Evidence
 	Killed   map[string]uint64 // SIGKILLs by process, those at the end included
 	Unfired  []int             // steps of the plan that never acted
 	Failure  string            // a process panicked or did not start; else empty

@@ -12,6 +12,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host/oshost"
 	"tornpage/experiments/dbrun"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -261,6 +263,7 @@ func (d *deployment) result(runErr error) (*Deployed, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.Evidence = run.WorkloadEvidence(r.History, run.CountWrites(d.x.Recorder.Writes, r.History, narrative.System{}))
 	r.Verdicts = append(d.x.CheckHistory(r.History), own...)
 	if !d.x.Spec.OwnEngine() {
 		r.Verdicts = append(r.Verdicts, pagesVerdict(accounts), watermarks(accounts))

@@ -207,7 +207,7 @@ func (f *file) requireUse() {
 		u = run.RegisterUse(f.registers)
 	}
 
-	f.Gaps = u.Gaps("record a test in which writes, and reads of the same keys, succeed")
+	f.Gaps = u.Evidence("record a test in which writes, and reads of the same keys, succeed").Gaps()
 	if len(f.Gaps) > 0 {
 		f.Verdict.Result, f.Verdict.What = checkers.Undecided, f.Gaps.Summary()
 	}

@@ -51,13 +51,6 @@ func (r *Record) HasUntestedStep() bool {
 	return late != nil || slices.ContainsFunc(early, func(s Step) bool { return s.To < r.firstOperation() })
 }
 
-// IsFailedSwitchover reports whether a step asked for a switchover after which its instance did not become the writer.
-func (r *Record) IsFailedSwitchover(s Step) bool {
-	action, isSwitchover := s.Action.(faults.Switchover)
-	followsStep := func(h Handover) bool { return h.To == action.Host && h.Event >= s.Event && !r.AfterFinalCrash(h.Event) }
-	return isSwitchover && !slices.ContainsFunc(r.Failovers(), followsStep)
-}
-
 // untestedSteps are the steps that did not meet the workload as their plan intends.
 type untestedSteps struct {
 	early, late                     []Step
@@ -81,7 +74,7 @@ func (d *detector) findUntestedSteps() *untestedSteps {
 			u.cancels = append(u.cancels, s)
 		} else if isShutdown(s.Action) && s.Hits == 0 {
 			u.shutdowns = append(u.shutdowns, s)
-		} else if d.IsFailedSwitchover(s) {
+		} else if isSwitchover(s.Action) && s.Hits == 0 {
 			u.switchovers = append(u.switchovers, s)
 		}
 	}

@@ -70,7 +70,7 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot:
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot, faults.Switchover:
 		e.Hits = 1
 	}
 	if c.changesNothing(action) {
@@ -112,6 +112,8 @@ func (c *effectCounter) changesNothing(action faults.Action) bool {
 	switch a := action.(type) {
 	case faults.Pause:
 		return !c.world.Up(a.Host)
+	case faults.Switchover:
+		return !c.world.Up(a.Host)
 	case faults.Kill: // it delays the restart of a process that has exited
 		return !c.world.Up(a.Host) && c.world.LastExit(a.Host) == nil
 	case faults.PowerOff:
@@ -131,6 +133,23 @@ func (c *effectCounter) stopCounting(step int) {
 	if before, ok := c.open[step]; ok {
 		c.effects[step].Hits += c.count(step) - before
 		delete(c.open, step)
+	}
+}
+
+// discountFailedSwitchovers takes the hit from each switchover whose instance did not become the writer before the final crash.
+func (x *Run) discountFailedSwitchovers() {
+	handovers := x.System.Narrative.ChangesOfWriter(&x.Recorder.History)
+	for i, step := range x.effects.steps {
+		action, isSwitchover := step.Action.(faults.Switchover)
+		effect := &x.effects.effects[i]
+		followsStep := func(h narrative.Handover) bool {
+			event := uint64(h.Event)
+			return h.To == action.Host && event >= effect.Event && (x.finalEvent == 0 || event <= x.finalEvent)
+		}
+
+		if isSwitchover && !slices.ContainsFunc(handovers, followsStep) {
+			effect.Hits = 0
+		}
 	}
 }
 
@@ -197,6 +216,44 @@ func (x *Run) HasActed(test func(faults.Step) bool, event int64) bool {
 		}
 	}
 	return false
+}
+
+// FaultCounts is what the steps of a plan had done at one event.
+type FaultCounts struct {
+	Event   uint64
+	hits    []uint64 // by step
+	isQuiet bool     // all faults had ended
+}
+
+// CountFaults returns the counts of this moment, for a later call of ActedSince.
+func (x *Run) CountFaults() FaultCounts {
+	counts := FaultCounts{Event: x.World.Event(), hits: make([]uint64, len(x.Plan.Steps))}
+	if c := x.effects; c != nil {
+		counts.isQuiet = x.Quiet()
+		for step := range counts.hits {
+			counts.hits[step] = c.effects[step].Hits
+			if before, isOpen := c.open[step]; isOpen {
+				counts.hits[step] += c.count(step) - before
+			}
+		}
+	}
+	return counts
+}
+
+// ActedSince returns the actions that have hit a call or a message since an earlier moment.
+// An action whose hits are not counted need only have been in effect.
+func (x *Run) ActedSince(earlier FaultCounts) (actions []faults.Action) {
+	isCounted := func(k faults.Kind) bool { return faults.DescribeKind(k).Counters != nil }
+	for step, hits := range x.CountFaults().hits {
+		action, e := x.effects.steps[step].Action, x.effects.effects[step]
+		wasInEffect := e.EndEvent > earlier.Event || e.EndEvent == 0 && faults.Lasting(action) && !earlier.isQuiet
+		countsHits := slices.ContainsFunc(action.Kinds(), isCounted) && !faults.Describe(action).AffectsOneCall
+
+		if hits > earlier.hits[step] || hits > 0 && wasInEffect && !countsHits {
+			actions = append(actions, action)
+		}
+	}
+	return actions
 }
 
 // unfired returns the steps that have not acted, in order. A delay acts only once it holds a goroutine.

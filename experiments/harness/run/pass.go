@@ -12,7 +12,7 @@ import (
 	"tornpage/internal/pass"
 )
 
-// This file finds the gaps of one run. Package pass has the rule, and Gaps.Shared gives the gaps of several runs.
+// This file collects the evidence of one run. Package pass has the rule, and adds up several runs.
 
 // Decide returns the result of a test from its worst verdict and its gaps. A violation counts whatever is missing.
 func Decide(worst checkers.Result, gaps pass.Gaps) checkers.Result {
@@ -22,46 +22,97 @@ func Decide(worst checkers.Result, gaps pass.Gaps) checkers.Result {
 	return worst
 }
 
-// Gaps returns what the checks of a run have not judged, although the run is for that.
-func (m *Traced) Gaps() pass.Gaps {
-	if !m.isChecked || m.Interrupted {
-		return nil
+// PassEvidence returns what a run has shown and what it needs for a pass, apart from its steps.
+func (m *Traced) PassEvidence() (e pass.Evidence) {
+	if m.Interrupted {
+		return e
+	}
+	if !m.isChecked {
+		return m.Writes.Evidence()
 	}
 
-	gaps := workloadGaps(m.History)
+	e = WorkloadEvidence(m.History, m.Writes)
 	for _, v := range m.Verdicts {
-		if v.Check == InvariantCheck && v.Vacuous() {
-			gaps = pass.Gaps{{Reason: "no operation of the application ran a statement and succeeded", Next: strings.Join(v.Details, "\n")}}
+		if v.Check != InvariantCheck {
+			continue
+		}
+
+		// An application's operation counts as committed if the database has served it, even if it returns an error.
+		succeeded := pass.Fact{Kind: pass.Operation, Name: InvariantCheck}
+		e.Need(pass.Need{Fact: succeeded, Reason: "no operation of the application ran a statement and succeeded", Next: strings.Join(v.Details, "\n")})
+		if !v.Vacuous() {
+			e.Show(succeeded)
 		}
 	}
-	if m.scenario.Demands == nil {
-		return gaps
-	}
-	for _, d := range m.scenario.Demands(m.Plan) {
-		if d.Judge(m).Vacuous() {
-			gaps = append(gaps, pass.Gap{Reason: "demand=" + d.Name + " was not tested", Next: "it needs " + d.Needs})
+
+	if m.scenario.Demands != nil {
+		for _, d := range m.scenario.Demands(m.Plan) {
+			e.Require(pass.Fact{Kind: pass.Guarantee, Name: "demand=" + d.Name}, !d.Judge(m).Vacuous(), "it needs "+d.Needs)
 		}
 	}
-	return gaps
+	return e
 }
 
-// workloadGaps is empty for a system that records no operations, because its checks must then judge something else.
-func workloadGaps(h *checkers.History) pass.Gaps {
+const checkWorkload = "check the workload's settings, and that the faults leave the clients time to work"
+
+// WorkloadEvidence returns the evidence of the clients' operations.
+// It is empty for a system that records none, because its checks must then judge something else.
+func WorkloadEvidence(h *checkers.History, writes Writes) (e pass.Evidence) {
 	if len(h.Ops) == 0 {
-		return nil
+		return e
 	}
 
-	const next = "check the workload's settings, and that the faults leave the clients time to work"
 	succeeded := func(o checkers.Op) bool { return o.Worker > 0 && o.Outcome == checkers.Committed }
-	if !slices.ContainsFunc(h.Ops, succeeded) {
-		return pass.Gaps{{Reason: "no operation of a client succeeded", Next: next}}
-	}
+	e.Require(pass.Fact{Kind: pass.Operation}, slices.ContainsFunc(h.Ops, succeeded), checkWorkload)
+	e.Add(writes.Evidence())
 
 	hasOnlyKeys := len(h.Keyed().Ops) == len(h.Ops)
 	if hasOnlyKeys && len(h.Initial) == 0 {
-		return RegisterUse(h).Gaps(next)
+		e.Add(RegisterUse(h).Evidence(checkWorkload))
 	}
-	return nil
+	return e
+}
+
+// Writes counts the clients' transactions that tried to change rows. A measured run counts those of its window.
+type Writes struct {
+	Tried     int    `json:"tried"`
+	Effective int    `json:"effective"`            // they changed a row and committed
+	LastError string `json:"last_error,omitempty"` // of a statement, if the workload keeps it
+}
+
+// Add counts one such transaction.
+func (w *Writes) Add(isEffective bool) {
+	w.Tried++
+	if isEffective {
+		w.Effective++
+	}
+}
+
+// Evidence requires an effective write if there was any attempt. Otherwise the checks would judge only the initial rows.
+func (w Writes) Evidence() (e pass.Evidence) {
+	if w.Tried == 0 {
+		return e
+	}
+
+	next := "make sure that the writes match a row and commit, and that the faults leave the clients time to work"
+	if w.LastError != "" {
+		next = "correct the writes; the last error of a statement was: " + w.LastError
+	}
+	e.Require(pass.Fact{Kind: pass.Write}, w.Effective > 0, next)
+	return e
+}
+
+// CountWrites returns the workload's own count of its writes, or else the count of the history's operations.
+func CountWrites(own *Writes, h *checkers.History, system narrative.System) (w Writes) {
+	if own != nil {
+		return *own
+	}
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Worker > 0 && system.IsWrite(op) {
+			w.Add(system.IsCommit(op))
+		}
+	}
+	return w
 }
 
 // Use says what a history has shown of its reads and writes. Unless a read could see a write, any database would pass.
@@ -94,21 +145,19 @@ func addUser(users *map[int64]int64, key, by int64) {
 	(*users)[key] = by
 }
 
-// Gaps names what is missing, with the given next step.
-func (u *Use) Gaps(next string) pass.Gaps {
+// Evidence requires a read of a key that another operation wrote, with the given next step.
+func (u *Use) Evidence(next string) (e pass.Evidence) {
+	isShared := false
 	for key, reader := range u.readers {
 		if writer, found := u.writers[key]; found && (writer != reader || writer == several) {
-			return nil
+			isShared = true
 		}
 	}
 
-	reason := "no key that was written was also read by another operation"
-	if len(u.readers) == 0 {
-		reason = "no read succeeded"
-	} else if len(u.writers) == 0 {
-		reason = "no write took effect"
-	}
-	return pass.Gaps{{Reason: reason, Next: next}}
+	e.Require(pass.Fact{Kind: pass.Read}, len(u.readers) > 0, next)
+	e.Require(pass.Fact{Kind: pass.Write}, len(u.writers) > 0, next)
+	e.Require(pass.Fact{Kind: pass.ReadOfWrite}, isShared, next)
+	return e
 }
 
 // RegisterUse returns the use of a history's keys.
@@ -136,27 +185,24 @@ func RegisterUse(h *checkers.History) *Use {
 	return u
 }
 
-// IdleSteps returns a gap for each step of the plan that took no effect. Only steps that a user wrote have to.
-func (m *Traced) IdleSteps() (gaps pass.Gaps) {
+// StepEvidence requires an effect of each step of the plan. Only steps that a user wrote need one.
+func (m *Traced) StepEvidence() (e pass.Evidence) {
 	if m.Interrupted || m.Effects == nil {
-		return nil
+		return e
 	}
 
 	for i, step := range m.Plan.Steps {
-		if m.TookEffect(i) && m.hasSwitchedOver(i) {
-			continue
-		}
-
 		next := "make sure that the step's trigger comes before the faults end, and that it meets a message or a disk call; or remove it"
-		if check := m.scenario.CheckMarks; check != nil {
+		if check := m.scenario.CheckMarks; check != nil && !m.TookEffect(i) {
 			if err := check(m.Plan.WithSteps([]faults.Step{step})); err != nil {
 				next = err.Error()
 			}
 		}
+
 		text := strings.Join(strings.Fields(step.String()), " ")
-		gaps = append(gaps, pass.Gap{Reason: fmt.Sprintf("step %d (%s) took no effect", i+1, text), Next: next})
+		e.Require(pass.Fact{Kind: pass.Step, Name: fmt.Sprintf("step %d (%s)", i+1, text)}, m.TookEffect(i), next)
 	}
-	return gaps
+	return e
 }
 
 // TookEffect reports whether a step has acted and, if its hits are counted, has hit something.
@@ -167,14 +213,8 @@ func (r *Result) TookEffect(step int) bool {
 	}
 
 	switch s.Action.(type) {
-	case faults.Boot, faults.Cancel, faults.Operator:
+	case faults.Boot, faults.Cancel, faults.Operator, faults.Switchover:
 		return r.Effects[step].Hits > 0
 	}
 	return len(s.Action.Kinds()) == 0 || r.Effects[step].Hits > 0
-}
-
-// hasSwitchedOver is false for a step that asked for a switchover in vain, and true for any other step.
-func (m *Traced) hasSwitchedOver(step int) bool {
-	inVain := func(s narrative.Step) bool { return s.Number == step+1 && m.Record().IsFailedSwitchover(s) }
-	return !slices.ContainsFunc(m.Record().Steps, inVain)
 }

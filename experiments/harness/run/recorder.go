@@ -25,6 +25,8 @@ type Recorder struct {
 	Now     func() time.Duration // the current time
 	// FirstID starts a range of identifiers that no other process uses.
 	FirstID int64
+	// Writes is set by a workload whose operations do not show whether they changed a row.
+	Writes *Writes
 	// BackgroundErrors stopped background work of the writer, such as vacuum.
 	BackgroundErrors []string
 	// Rollbacks are the restarts of a design with EpochCommits, or those after asynchronous commits.

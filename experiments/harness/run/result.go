@@ -17,6 +17,7 @@ type Result struct {
 	Failure  *sim.Failure
 	Verdicts []checkers.Verdict
 	History  *checkers.History
+	Writes   Writes
 	Hash     uint64
 	Events   uint64
 	Virtual  time.Duration
@@ -73,12 +74,14 @@ func (r *Result) Green() bool {
 // result runs the checks.
 func (x *Run) result(why sim.Why) *Result {
 	NameBoots(&x.Recorder.History)
+	x.discountFailedSwitchovers()
 	r := &Result{
 		Plan: x.Plan, Why: why, Failure: x.World.Failure(), History: &x.Recorder.History,
 		Hash: x.World.Hash(), Events: x.World.Event(), Virtual: x.World.Now(),
 		Marks: x.World.Marks(), Rounds: x.rounds, Struck: x.struck(), Unfired: x.unfired(), Effects: x.effects.finish(), Crashes: x.World.Crashes(),
 		Protocol: x.protocol, Syncs: x.syncs, Interrupted: x.Interrupted, FinalEvent: x.finalEvent, forkedAt: x.forkedAt,
 		Refusals: x.Recorder.History.Exits, Evidence: x.System.Evidence,
+		Writes: CountWrites(x.Recorder.Writes, &x.Recorder.History, x.System.Narrative),
 	}
 	x.finishRecord()
 	if x.System.AddStats != nil {

@@ -78,7 +78,9 @@ type Totals struct {
 	CountedSeeds uint64                `json:",omitempty"`
 	// Demands has the results of each demanded guarantee, by name. It lacks the seeds of a resume file without them.
 	Demands map[string]DemandTotal `json:",omitempty"`
-	// Gaps is the evidence that every seed lacked.
+	// Evidence is the union of the seeds' evidence. AllEvidence adds what only many seeds together must show.
+	Evidence pass.Evidence `json:",omitzero"`
+	// Gaps is what a resume file without Evidence says that its seeds lacked. It counts until another seed has run.
 	Gaps pass.Gaps `json:",omitempty"`
 }
 
@@ -290,9 +292,9 @@ func (h Hunt) runPlan(p faults.Plan, opt run.Options) (*run.Traced, *Row, error)
 	if h.Scenario.Demands != nil {
 		r.Demands = judgeDemands(m, h.Scenario.Demands(p))
 	}
-	r.gaps = m.Gaps()
+	r.evidence = m.PassEvidence()
 	if h.Written {
-		r.gaps = append(r.gaps, m.IdleSteps()...)
+		r.evidence.Add(m.StepEvidence())
 	}
 	if h.KeepStatements {
 		r.Statements = m.Statements()
@@ -327,7 +329,8 @@ func tallyOf(before *Totals) tally {
 }
 
 func (t *tally) add(r *Row) {
-	t.addGaps(r.gaps)
+	t.Evidence.Add(r.evidence)
+	t.Gaps = nil
 	t.Seeds++
 	t.Events += r.Events
 	t.Virtual += r.Virtual

@@ -10,8 +10,9 @@ import (
 // all. first may be nil. hashes holds Row.Hash of each seed of second, in order.
 func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	t := tallyOf(first)
-	if second.Seeds > 0 {
-		t.addGaps(second.Gaps)
+	t.Evidence.Add(second.Evidence)
+	if t.Seeds == 0 || second.Seeds > 0 && second.Gaps == nil {
+		t.Gaps = second.Gaps
 	}
 	t.Seeds += second.Seeds
 	t.Events += second.Events

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/harness/run"
+	"tornpage/internal/pass"
 )
 
 func TestMarksThatWereMissed(t *testing.T) {
@@ -55,4 +56,19 @@ func TestCheckpointsAreCounted(t *testing.T) {
 	require.Equal(t, must, missing(must, nil))
 	require.Equal(t, must[:1], missing(must, map[string]uint64{"checkpoint.done": 2, "btree.split": 1}))
 	require.Empty(t, missing(must, map[string]uint64{"checkpoint.done": 3, "btree.split": 1}))
+}
+
+func TestStoredGapsCountUntilASeedHasRun(t *testing.T) {
+	stored := &Totals{Seeds: 3, Marks: map[string]uint64{}, Gaps: pass.Gaps{{Reason: "no read succeeded"}}}
+	require.Equal(t, checkers.Undecided, Hunt{}.Merge(stored, stored, nil).Worst())
+
+	var idle, reader Row
+	idle.evidence.Require(pass.Fact{Kind: pass.Read}, false, "")
+	reader.evidence.Require(pass.Fact{Kind: pass.Read}, true, "")
+
+	resumed := tallyOf(stored)
+	resumed.add(&idle)
+	require.Equal(t, []string{"no read succeeded"}, resumed.AllGaps().Reasons())
+	resumed.add(&reader)
+	require.Empty(t, resumed.AllGaps())
 }

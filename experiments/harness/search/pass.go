@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"tornpage/checkers"
 	"tornpage/experiments/harness/run"
@@ -15,44 +16,46 @@ import (
 // EnoughSeeds is how many seeds reach all required marks of their scenario. Fewer may miss some by chance.
 const EnoughSeeds = 50
 
-// addGaps keeps the gaps that further seeds have too. It is called before those seeds are counted.
-func (t *tally) addGaps(gaps pass.Gaps) {
-	if t.Seeds == 0 {
-		t.Gaps = gaps
-	} else {
-		t.Gaps = t.Gaps.Shared(gaps)
+// AllEvidence adds the marks and the drills' transitions to the evidence of the seeds.
+func (t *Totals) AllEvidence() pass.Evidence {
+	e := t.Evidence
+	for _, mark := range slices.Sorted(maps.Keys(t.Marks)) {
+		if t.Marks[mark] >= Least(mark) {
+			e.Show(factOfMark(mark))
+		}
 	}
-}
 
-// AllGaps returns what keeps the seeds from being a pass, apart from their failures.
-func (t *Totals) AllGaps() pass.Gaps {
-	gaps := slices.Clone(t.Gaps)
 	for _, mark := range t.Missed {
 		switch {
 		case mark == sim.MarkIOUnprotected:
-			gaps = append(gaps, pass.Gap{
-				Reason: "no crash tore an unprotected page write",
-				Next: `run more seeds, or aim a crash with "after 3 io.unprotected on db kill db"; ` +
-					"or rule tears out with both disk.sector=8192 and kill.torn-writes=off",
-			})
+			e.Need(pass.Need{Fact: factOfMark(mark), Next: `run more seeds, or aim a crash with "after 3 io.unprotected on db kill db"; ` +
+				"or rule tears out with both disk.sector=8192 and kill.torn-writes=off"})
 		case t.Seeds >= EnoughSeeds:
-			gaps = append(gaps, pass.Gap{
-				Reason: t.DescribeMissed(mark),
-				Next:   "run more seeds, unless one of your settings turns that code off",
-			})
+			e.Need(pass.Need{Fact: factOfMark(mark), Reason: t.DescribeMissed(mark), Next: "run more seeds, unless one of your settings turns that code off"})
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(t.Drills)) {
-		if d := t.Drills[name]; d.Rounds == 0 && !d.Optional && d.Seeds >= enoughDrillSeeds && t.Seeds >= EnoughSeeds {
-			gaps = append(gaps, pass.Gap{
-				Reason: fmt.Sprintf("the transition %q was never completed in its %s", name, format.Plural(d.Seeds, "seed")),
-				Next:   "run more seeds, unless one of your settings rules it out",
-			})
+		d, completed := t.Drills[name], pass.Fact{Kind: pass.Transition, Name: strconv.Quote(name)}
+		if d.Rounds > 0 {
+			e.Show(completed)
+		}
+		if !d.Optional && d.Seeds >= enoughDrillSeeds && t.Seeds >= EnoughSeeds {
+			e.Need(pass.Need{Fact: completed, Next: "run more seeds, unless one of your settings rules it out"})
 		}
 	}
-	return gaps
+	return e
 }
+
+func factOfMark(mark string) pass.Fact {
+	if mark == sim.MarkIOUnprotected { // a hunt counts it only if the crash tore the write
+		return pass.Fact{Kind: pass.Tear}
+	}
+	return pass.Fact{Kind: pass.Mark, Name: mark}
+}
+
+// AllGaps returns what keeps the seeds from being a pass, apart from their failures.
+func (t *Totals) AllGaps() pass.Gaps { return slices.Concat(t.AllEvidence().Gaps(), t.Gaps) }
 
 // DescribeMissed says that the seeds have not reached a required mark often enough.
 func (t *Totals) DescribeMissed(mark string) string {

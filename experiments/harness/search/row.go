@@ -40,13 +40,13 @@ type Row struct {
 	// Statements is nil without Hunt.KeepStatements.
 	Statements narrative.Statements
 
-	plan    faults.Plan
-	planned kindSet
-	group   run.Breach // of a failed run
-	marks   map[string]uint64
-	checks  map[string]CheckTotal
-	drills  map[string]DrillTotal
-	gaps    pass.Gaps
+	plan     faults.Plan
+	planned  kindSet
+	group    run.Breach // of a failed run
+	marks    map[string]uint64
+	checks   map[string]CheckTotal
+	drills   map[string]DrillTotal
+	evidence pass.Evidence
 }
 
 // Ran returns the plan whose result the row of a hunt has. That is not always the one that the strategy drew.

@@ -18,6 +18,7 @@ import (
 	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/faults"
 	"tornpage/internal/format"
+	"tornpage/internal/pass"
 )
 
 // enoughAttempts is how many calls of a function, or how many plans, make it a failure that none had an effect.
@@ -25,19 +26,20 @@ const enoughAttempts = 20
 
 // coverage records what the runs of a test have exercised.
 type coverage struct {
-	mu      sync.Mutex
-	methods map[string]methodCoverage
-	marks   map[string]bool // whether each was reached
-	always  map[string]bool // the messages of the Always assertions that have run
+	mu       sync.Mutex
+	evidence pass.Evidence // the functions that have found or changed something, and keepsWrites
+	methods  map[string]methodCoverage
+	marks    map[string]bool // whether each was reached
+	always   map[string]bool // the messages of the Always assertions that have run
 
-	// Under DurabilityPrefix:
-	restarts int  // in runs that are long enough for a periodic flush
-	survived bool // some write was read after a restart
+	restarts int // under DurabilityPrefix, in runs that are long enough for a periodic flush
 }
+
+// keepsWrites is shown by a write that is read after a restart.
+var keepsWrites = pass.Fact{Kind: pass.Guarantee, Name: "DurabilityPrefix"}
 
 type methodCoverage struct {
 	calls     int
-	effective bool // some call succeeded, and found or changed something
 	lastError string
 }
 
@@ -49,9 +51,12 @@ func (c *coverage) addCall(method string, r call.Response) {
 	}
 	m := c.methods[method]
 	m.calls++
-	m.effective = m.effective || r.Outcome == call.OK && !r.Empty
 	m.lastError = r.Error
 	c.methods[method] = m
+
+	if r.Outcome == call.OK && !r.Empty {
+		c.evidence.Show(pass.Fact{Kind: pass.Guarantee, Name: method})
+	}
 }
 
 func (c *coverage) addMark(name string, reached bool) {
@@ -80,7 +85,9 @@ func (c *coverage) addRestarts(run *contract.Run) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.survived = c.survived || survived
+	if survived {
+		c.evidence.Show(keepsWrites)
+	}
 	if run.Env.Settings.Ops >= longRun {
 		c.restarts += len(run.Restarts) / 2 // an end and a start
 	}
@@ -128,24 +135,26 @@ func (x *simulation) untested(plans uint64) (failures, warnings []string) {
 			methods = append(methods, method)
 		}
 	}
-	for _, method := range methods {
-		switch m := x.coverage.methods[method]; {
-		case m.effective:
-		case m.calls >= enoughAttempts || plans >= enoughAttempts:
-			failures = append(failures, describeUntested(method, m))
-		default:
-			warnings = append(warnings, describeUntested(method, m))
-		}
-	}
-	if x.coverage.restarts > 0 && !x.coverage.survived && x.readsValues() {
-		text := fmt.Sprintf("DurabilityPrefix was not tested: no write survived any of %s; "+
-			"for a server that keeps nothing, choose DurabilityNone", format.Plural(x.coverage.restarts, "restart"))
-		if x.coverage.restarts >= enoughAttempts {
-			failures = append(failures, text)
+
+	// A few attempts can miss a fact by chance, so its absence is then only a warning.
+	required, wanted := x.coverage.evidence, x.coverage.evidence
+	need := func(f pass.Fact, reason string, attempts int) {
+		if attempts >= enoughAttempts {
+			required.Need(pass.Need{Fact: f, Reason: reason})
 		} else {
-			warnings = append(warnings, text)
+			wanted.Need(pass.Need{Fact: f, Reason: reason})
 		}
 	}
+
+	for _, method := range methods {
+		m := x.coverage.methods[method]
+		need(pass.Fact{Kind: pass.Guarantee, Name: method}, describeUntested(method, m), max(m.calls, int(plans)))
+	}
+	if restarts := x.coverage.restarts; restarts > 0 && x.readsValues() {
+		need(keepsWrites, fmt.Sprintf("DurabilityPrefix was not tested: no write survived any of %s; "+
+			"for a server that keeps nothing, choose DurabilityNone", format.Plural(restarts, "restart")), restarts)
+	}
+	failures, warnings = required.Gaps().Reasons(), wanted.Gaps().Reasons()
 
 	unreached, hasAssertion := x.unreached()
 	if hasAssertion && x.FailUnreachedAssertions {

@@ -1,6 +1,7 @@
 package sqlscript
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -25,6 +26,8 @@ const CommitMark = "sql.committed"
 var (
 	// invalidStates are the SQLSTATEs of unsupported SQL, of syntax errors and unknown names, and of a wrong number of parameters.
 	invalidStates = []string{notSupported, "42", "08P01"}
+	// duplicateStates say that a column, constraint, schema or table exists. That is the usual end of a race to create it.
+	duplicateStates = []string{"42701", "42710", "42P06", "42P07"}
 	// scanError matches the errors of sql.Rows.Scan, which have no type.
 	scanError = regexp.MustCompile(`sql: (Scan error|expected \d+ destination)`)
 )
@@ -39,7 +42,6 @@ type AppClient struct {
 	state       *appState
 	interrupted bool // a fault may have failed a call to the writer in the current operation
 	worked      bool // one of its statements, other than BEGIN and the like, has succeeded
-	isInvalid   bool // the server has rejected its latest statement as unsupported or wrong
 	conns       []AppConn
 }
 
@@ -50,6 +52,7 @@ type appState struct {
 	successes   int   // operations that worked and returned nil
 	lastError   error // of an operation
 	violation   error // of the invariant
+	invalid     error // of the first statement that can never run
 }
 
 // AppWorkload returns the workload "sql" for an application. newApp is called for each run, and its result for each AppClient.
@@ -61,7 +64,9 @@ func AppWorkload(schema string, newApp func() func(*AppClient)) scenario.Workloa
 		w := &workload{config: config{initFile: "Schema", schema: schema}, env: env, script: none, check: none, committed: map[string]bool{}}
 		w.init, w.parseErrors = script.ParseAll("Schema", schema, script.Psql)
 
-		env.OnReplicaServe(func(m host.Machine, b db.Backend) { pgwire.Serve(m, pgwire.ReplicaPort, b, pgwire.Config{}) })
+		env.OnReplicaServe(func(m host.Machine, b db.Backend) {
+			pgwire.Serve(m, pgwire.ReplicaPort, b, pgwire.Config{OnWriteEnd: w.countWrite})
+		})
 		return w.newDriver(&appState{setUp: newApp()}), w.preflight()
 	}
 	return app
@@ -76,7 +81,7 @@ func (a *appState) newClient(c *client) *AppClient {
 // operate is like client.run. An operation that the writer has served counts as committed, even if it fails:
 // an application may do so for ever, as when its seats are sold out, and the check "progress" judges the database.
 func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
-	c.interrupted, c.worked, c.isInvalid, c.interpreter.Slept = false, false, false, 0
+	c.interrupted, c.worked, c.interpreter.Slept = false, false, 0
 	err := c.Operation(r.Uint64())
 	c.m.Sleep(10 * time.Microsecond) // simulated time must advance
 
@@ -87,8 +92,8 @@ func (c *AppClient) operate(r *host.Rand) (checkers.Outcome, error) {
 	}
 
 	// Such mistakes would otherwise hide the rest of an operation in every run, behind others that succeed.
-	if err != nil && (c.isInvalid || hasState(err, invalidStates...) || scanError.MatchString(err.Error())) {
-		return checkers.Aborted, fmt.Errorf("an operation's SQL cannot run: %w", err)
+	if err != nil && (c.state.invalid != nil || hasState(err, invalidStates...) || scanError.MatchString(err.Error())) {
+		return checkers.Aborted, fmt.Errorf("an operation's SQL cannot run: %w", cmp.Or(c.state.invalid, err))
 	}
 
 	// Its locks would stall the other clients, for which the database would be blamed.
@@ -153,10 +158,11 @@ func (c AppConn) Exec(text string, encode func(types []uint32) ([][]byte, error)
 	c.env.SetsAsyncCommit = c.env.SetsAsyncCommit || strings.Contains(strings.ToLower(text), "synchronous_commit")
 	delete(c.committed, c.application) // the previous statement has been answered
 
-	st := script.Statement{Text: text}
+	st, isInvalid := script.Statement{Text: text}, false
 	if encode != nil {
 		if _, err = c.conn.Describe(text); err == nil {
 			st.Params, err = encode(c.conn.ParamTypes)
+			isInvalid = err != nil
 		}
 	}
 	if err == nil {
@@ -165,7 +171,12 @@ func (c AppConn) Exec(text string, encode func(types []uint32) ([][]byte, error)
 		c.record(st, nil, err)
 	}
 
-	c.owner.isInvalid = hasState(err, invalidStates...)
+	// The application may drop this error, as a retry loop does.
+	isInvalid = isInvalid || hasState(err, invalidStates...) && !hasState(err, duplicateStates...)
+	if isInvalid && c.owner.state.invalid == nil {
+		c.owner.state.invalid = fmt.Errorf("%w, in %q", err, text)
+	}
+
 	isTemporary := c.worker == 0 && hasState(err, serializationFailure) // NDB's, since the invariant has no rival
 	c.owner.interrupted = c.owner.interrupted || !c.toReplica && (c.conn.Broken() != nil || causedByFault(err) || isTemporary)
 	c.owner.worked = c.owner.worked || err == nil && !outsideTransaction.MatchString(result.Tag) && result.Tag != "ROLLBACK"

@@ -25,6 +25,8 @@ const (
 	// "progress" would blame on the database.
 	maxCheckedFailures  = 100
 	maxMeasuredFailures = 1000
+
+	failedTransaction = "25P02" // the SQLSTATE of every statement after the one that failed
 )
 
 var errCopyOutsideInit = errors.New("COPY data is supported only in sql.init")
@@ -114,7 +116,12 @@ func (c *client) connect() bool {
 
 func (c *client) exec(st script.Statement) (result *pgwire.Result, err error) {
 	c.sent = true
-	defer func() { c.record(st, result, err) }() // also if the client is killed
+	defer func() { // also if the client is killed
+		c.record(st, result, err)
+		if err != nil && c.conn.Broken() == nil && !causedByFault(err) && !hasState(err, failedTransaction) {
+			c.writes.LastError = err.Error()
+		}
+	}()
 
 	switch {
 	case st.CopyData != "":

@@ -13,7 +13,7 @@ import (
 	"tornpage/experiments/scenario"
 )
 
-const auditedNote, refusalNote = "audited", "refusal"
+const auditedNote, refusalNote, writeNote = "audited", "refusal", "write"
 
 // driver runs the workload under faults.
 type driver struct {
@@ -36,6 +36,7 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 
 func (w *workload) newDriver(app *appState) *driver {
 	d := &driver{workload: w, app: app}
+	w.env.Recorder.Writes = &w.writes
 	w.env.OnServe(func(m host.Machine, backend db.Backend) {
 		backend = w.env.TrackSessions(m, backend)
 		m.Go("sql.init", func() { d.loadAndListen(m, backend) })
@@ -160,6 +161,7 @@ func (d *driver) Writes(*checkers.Op) bool { return true }
 
 // Audit implements scenario.Driver.
 func (d *driver) Audit(m host.Machine) {
+	d.isAuditing = true
 	d.report(cmp.Or(d.audit(m)))
 	if d.app != nil && len(d.findings) == 0 {
 		d.checkInvariant(m)
@@ -170,8 +172,13 @@ func (d *driver) Audit(m host.Machine) {
 
 // Verdicts implements scenario.Driver.
 func (d *driver) Verdicts() []checkers.Verdict {
+	findings := slices.Concat(d.findings, d.env.Recorder.BackgroundErrors)
+	if d.app != nil && d.app.invalid != nil {
+		findings = append(findings, "the application's SQL cannot run: "+d.app.invalid.Error())
+	}
+
 	v := checkers.Verdict{Check: "consistency", Result: checkers.Holds}
-	if findings := slices.Concat(d.findings, d.env.Recorder.BackgroundErrors); len(findings) > 0 {
+	if len(findings) > 0 {
 		v.Result, v.What = checkers.Broken, findings[0]
 		d.addStatements(&v)
 	} else if !d.audited {
@@ -196,6 +203,9 @@ func (d *driver) Merge(logs []scenario.ProcessLog) ([]checkers.Verdict, error) {
 		}
 		d.findings = append(d.findings, log.Notes[scenario.FindingNote]...)
 		d.audited = d.audited || len(log.Notes[auditedNote]) > 0
+		for _, isEffective := range log.Notes[writeNote] {
+			d.writes.Add(isEffective == "true")
+		}
 	}
 	return d.Verdicts(), nil
 }

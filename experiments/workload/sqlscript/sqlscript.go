@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/internal/oltp"
 	"tornpage/experiments/workload/internal/script"
@@ -69,6 +71,8 @@ type workload struct {
 	started, completed  int64       // runs of the script by all clients
 	defined             []faults.KV // by sql.define
 	failures            int         // consecutive runs of the script that did not commit
+	writes              run.Writes
+	isAuditing          bool // what an invariant writes is no work of the clients
 
 	statements []statement     // of a checked run, in the order in which they ended
 	committed  map[string]bool // by application_name: a commit is not acknowledged yet; nil for a script
@@ -171,7 +175,8 @@ func (w *workload) newInterpreter(m host.Machine, clientID int, exec func(script
 }
 
 func (w *workload) listen(m host.Machine, backend db.Backend) {
-	cfg := pgwire.Config{SharedCatalog: w.env.Endpoints.SharedCatalog, AsyncCommit: w.env.Settings.AsyncCommit}
+	cfg := pgwire.Config{SharedCatalog: w.env.Endpoints.SharedCatalog, AsyncCommit: w.env.Settings.AsyncCommit, OnWriteEnd: w.countWrite,
+		CommitLevel: string(w.env.CommitLevel())}
 	if w.env.Metrics != nil {
 		cfg.WALDiffers = w.env.Metrics.WALDiffers
 	}
@@ -184,11 +189,23 @@ func (w *workload) listen(m host.Machine, backend db.Backend) {
 	pgwire.Serve(m, pgwire.Port, backend, cfg)
 }
 
+// countWrite is sql.Config.OnWriteEnd. Only the server knows which statements write, and which rows a rollback took back.
+func (w *workload) countWrite(isEffective bool) {
+	isOutsideWindow := w.env.Mode == scenario.Measured && w.env.Metrics != nil && !w.env.Metrics.Active
+	if isOutsideWindow || w.isAuditing {
+		return
+	}
+
+	w.writes.Add(isEffective)
+	w.env.Recorder.Note(writeNote, func() string { return strconv.FormatBool(isEffective) })
+}
+
 func newBenchmark(env *scenario.Env) (*scenario.Benchmark, error) {
 	w, err := newWorkload(env)
 	if err != nil {
 		return nil, err
 	}
+	env.Recorder.Writes = &w.writes
 	env.OnServe(func(m host.Machine, backend db.Backend) { w.listen(m, env.TrackSessions(m, backend)) })
 	b := &scenario.Benchmark{
 		Types: []string{"script"}, Load: w.bulkLoad, Audit: w.audit,

@@ -146,7 +146,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	wall := a.Now().Sub(begin)
 	done()
 	if err != nil { // whatever stopped the hunt, the next seed has no result
-		t.Gaps = append(pass.Gaps{unfinishedSeed(sc, f, t)}, t.Gaps...)
+		t.Evidence.Need(unfinishedSeed(sc, f, t))
 	}
 	if e := rows.close(a, t.Seeds); err == nil {
 		err = e
@@ -174,12 +174,12 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	return app.Ended(app.CodeOf(t.Worst()))
 }
 
-// unfinishedSeed is the gap of a hunt that has stopped early.
-func unfinishedSeed(sc experiments.Scenario, f *huntFlags, t *search.Totals) pass.Gap {
+// unfinishedSeed is the unmet need of a hunt that has stopped early.
+func unfinishedSeed(sc experiments.Scenario, f *huntFlags, t *search.Totals) pass.Need {
 	seed := f.seed + t.Seeds
-	return pass.Gap{
-		Reason: fmt.Sprintf("seed %d did not finish", seed),
-		Next:   fmt.Sprintf("%s run %s --seed %d%s", program.Command(), f.argument(sc), seed, f.again()),
+	return pass.Need{
+		Fact: pass.Fact{Kind: pass.Finished, Name: fmt.Sprint("seed ", seed)},
+		Next: fmt.Sprintf("%s run %s --seed %d%s", program.Command(), f.argument(sc), seed, f.again()),
 	}
 }
 

@@ -66,6 +66,9 @@ func runReal(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFla
 	}
 	fmt.Fprintln(a.Out, d)
 	if d.Green() {
+		if gaps := d.Evidence.Gaps(); len(gaps) > 0 {
+			return app.Conclude(checkers.Holds, gaps)
+		}
 		a.Next("tornpage run %s --seed %d%s", sc.Name, f.seed, f.again())
 		return nil
 	}

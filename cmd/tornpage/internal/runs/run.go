@@ -185,10 +185,10 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		s.story = tell(ctx, a, sc, m, s.reruns)
 	}
 	if m.Worst().Green() {
-		s.gaps = m.Gaps()
+		s.gaps = m.PassEvidence().Gaps()
 	}
 	if f.given != nil {
-		s.idleSteps = m.IdleSteps()
+		s.idleSteps = m.StepEvidence().Gaps()
 	}
 	if !a.JSON {
 		fmt.Fprintln(a.Out, headline(a, s))

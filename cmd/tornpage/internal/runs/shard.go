@@ -83,7 +83,7 @@ func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h search.Hunt) (
 		}
 	}
 	if f.shard.Count > 1 {
-		total.Gaps = nil // another shard may close them, and merging checks that
+		total.Evidence.Needs, total.Gaps = nil, nil // another shard may meet them, and merging checks that
 	}
 	return total, f.journal.FinishShard()
 }

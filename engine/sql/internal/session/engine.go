@@ -48,6 +48,9 @@ type Config struct {
 	Oversize db.OversizeReporter
 	// OnCommit, if set, gets the application_name between a write's commit and its response. It must not block.
 	OnCommit func(application string)
+	// OnWriteEnd, if set, is called at the end of each transaction with an INSERT, UPDATE, DELETE or COPY FROM.
+	// isEffective says that it has committed a change of some row. It must not block.
+	OnWriteEnd func(isEffective bool)
 }
 
 // Engine holds what the sessions of one process share. A process has only one: it

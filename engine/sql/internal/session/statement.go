@@ -87,6 +87,17 @@ func (st *Statement) needsPlan() bool {
 	return false
 }
 
+// isWrite reports whether the statement asks to change rows.
+func (st *Statement) isWrite() bool {
+	switch n := st.node.(type) {
+	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt:
+		return true
+	case *ast.CopyStmt:
+		return n.IsFrom
+	}
+	return false
+}
+
 // Prepare prepares one statement under a name. Missing and zero parameter types are inferred.
 func (s *Session) Prepare(name, text string, params []types.Type) (*Statement, error) {
 	if name == "" {
@@ -134,6 +145,7 @@ func (s *Session) prepare(text string, params []types.Type) (*Statement, error) 
 	if err := s.Admit(st); err != nil || !st.needsPlan() {
 		return st, err
 	}
+	s.tx.triesToWrite = s.tx.triesToWrite || st.isWrite()
 	if err := s.refreshCatalog(); err != nil {
 		return nil, err
 	}
@@ -240,6 +252,7 @@ func (s *Session) announce(st *Statement) {
 }
 
 func (s *Session) runPlan(st *Statement, params []row.Value) (tag string, err error) {
+	s.tx.triesToWrite = s.tx.triesToWrite || st.isWrite()
 	if err := s.takeSnapshot(); err != nil {
 		return "", err
 	}
@@ -259,6 +272,7 @@ func (s *Session) runPlan(st *Statement, params []row.Value) (tag string, err er
 	case pgerr.Is(err, pgerr.UndefinedTable):
 		err = pgerr.New(pgerr.SerializationFailure, "could not serialize access due to concurrent DDL: %s", pgerr.From(err).Message)
 	}
+	s.tx.changedRows = s.tx.changedRows || st.isWrite() && count > 0 // after an error, the rollback resets it
 	switch st.Info.Command {
 	case "EXPLAIN":
 		return "EXPLAIN", err

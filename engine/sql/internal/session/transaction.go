@@ -25,6 +25,7 @@ type transaction struct {
 	// unreported is why the backend has failed or rolled back the transaction without the client's knowledge.
 	unreported error
 
+	triesToWrite    bool // it has a write, even one that failed before it had a plan
 	hasWritten      bool
 	hasSnapshot     bool
 	snapshotVersion int64 // of the catalog, as a repeatable read snapshot sees it
@@ -36,9 +37,10 @@ type transaction struct {
 
 // revertible is the state that ROLLBACK TO restores.
 type revertible struct {
-	catalog  *catalog.Catalog // with the transaction's changes; nil unless it holds the catalog lock
-	lasting  settings         // to keep after a commit; nil if there was no SET
-	readOnly bool
+	catalog     *catalog.Catalog // with the transaction's changes; nil unless it holds the catalog lock
+	lasting     settings         // to keep after a commit; nil if there was no SET
+	readOnly    bool
+	changedRows bool
 }
 
 type savepoint struct {
@@ -165,6 +167,7 @@ func (s *Session) commit() error {
 		if s.tx.catalog != nil && pgerr.Is(err, pgerr.ResolutionUnknown) {
 			s.engine.cfg.SingleNode = false // the catalog may change at any later time
 		}
+		s.tx.changedRows = false
 		s.end(nil) // which resources are garbage may be unknown
 		return err
 	}
@@ -196,6 +199,7 @@ func (s *Session) runDeferredChecks() error {
 
 func (s *Session) rollback() {
 	s.ctx.Conn.Rollback()
+	s.tx.changedRows = false
 	s.end(s.tx.baseCatalog)
 }
 
@@ -210,6 +214,9 @@ func (s *Session) end(surviving *catalog.Catalog) {
 	}
 	if s.tx.lasting != nil {
 		s.useSettings(s.committed)
+	}
+	if onWriteEnd := s.engine.cfg.OnWriteEnd; onWriteEnd != nil && s.tx.triesToWrite {
+		onWriteEnd(s.tx.changedRows)
 	}
 	s.ctx.DiscardDeferredChecks()
 	s.tx = transaction{}

@@ -209,6 +209,7 @@ func (d *Driver) seeds() {
 	}
 	var first *search.Totals
 	var wall time.Duration
+	var evidence pass.Evidence
 	others, plans := "", uint64(0)
 	for _, strategy := range opt.strategies {
 		begin := time.Now()
@@ -225,13 +226,12 @@ func (d *Driver) seeds() {
 		default:
 			others += fmt.Sprintf("; also %d seeds of strategy %s with %d crash points",
 				all.Seeds, strategy.Name(), all.Kills+all.PowerOffs)
-			first.Missed = slices.DeleteFunc(first.Missed, func(mark string) bool { return !slices.Contains(all.Missed, mark) })
-			first.Gaps = first.Gaps.Shared(all.Gaps)
 		}
+		evidence.Add(all.AllEvidence())
 		plans += all.Seeds
 	}
 
-	gaps := d.gapsOf(first)
+	gaps := d.gapsOf(evidence, first)
 	switch {
 	case d.cfg.Custom && !d.hasSteps && !d.opt.chosen && !d.runFixedPlans():
 	case d.passedRuns == 0:
@@ -255,19 +255,19 @@ func (d *Driver) seeds() {
 }
 
 // gapsOf returns what keeps seeds without a failure from being a pass.
-func (d *Driver) gapsOf(all *search.Totals) pass.Gaps {
+func (d *Driver) gapsOf(evidence pass.Evidence, first *search.Totals) pass.Gaps {
 	d.t.Helper()
 
 	// The seeds of a test without flags can miss a rare mark of a design, and its settings can turn one off.
 	if d.opt.least > 0 && !d.cfg.Custom {
-		all.Missed = slices.DeleteFunc(all.Missed, func(mark string) bool {
-			if mark != sim.MarkIOUnprotected {
-				d.t.Logf("warning: %s", all.DescribeMissed(mark))
+		for _, mark := range first.Missed {
+			if mark != sim.MarkIOUnprotected && !evidence.Has(pass.Fact{Kind: pass.Mark, Name: mark}) {
+				d.t.Logf("warning: %s", first.DescribeMissed(mark))
 			}
-			return mark != sim.MarkIOUnprotected
-		})
+		}
+		evidence.Needs = slices.DeleteFunc(slices.Clone(evidence.Needs), func(n pass.Need) bool { return n.Kind == pass.Mark })
 	}
-	return all.AllGaps()
+	return evidence.Gaps()
 }
 
 // summary is what a pass says, in one line.

@@ -42,20 +42,18 @@ func (d *Driver) stepsTookEffect(seeds uint64) bool {
 		return true
 	}
 
-	var idle pass.Gaps
+	var evidence pass.Evidence
 	for n := range seeds {
 		m, err := d.sc.Trace(d.planOf(d.opt.strategies[0], d.opt.first+n), run.Options{SkipStatements: true})
 		if err != nil {
 			d.t.Fatalf("simtest: %v", err)
 		}
 
-		if n == 0 {
-			idle = m.IdleSteps()
-		}
-		if idle = idle.Shared(m.IdleSteps()); len(idle) == 0 {
+		evidence.Add(m.StepEvidence())
+		if len(evidence.Gaps()) == 0 {
 			return true
 		}
 	}
-	d.t.Errorf("after %s:\n%v", format.Plural(seeds, "seed"), idle)
+	d.t.Errorf("after %s:\n%v", format.Plural(seeds, "seed"), evidence.Gaps())
 	return false
 }
