@@ -8,6 +8,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/engine/standby"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
@@ -45,19 +46,19 @@ func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	if isDiskless || among(objects.ErrDamaged) { // storage servers pass their errors on
 		disks, scope = x.Disks(), process+" on all disks"
 	}
-	struck := countDiskFaults(disks)
-	newErrors := struck.ioErrors > x.ioErrorsAtExit[scope]
-	x.ioErrorsAtExit[scope] = struck.ioErrors
+	struck := run.CountDiskFaults(disks)
+	newErrors := struck.IOErrors > x.ioErrorsAtExit[scope]
+	x.ioErrorsAtExit[scope] = struck.IOErrors
 	torn := func(c sim.Crash) bool { return (isDiskless || c.Machine == machine) && c.Torn() > 0 }
 	tornByKill := func(t sim.TornWrite) bool { return isDiskless || t.Machine == machine }
 	switch {
-	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.full:
+	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.Full:
 		return true
 	case among(errkind.ErrBadPage):
 		unprotected := !x.Settings.Local.FullPageWrites || x.Settings.Toggle > 0 // nothing can repair a torn page
-		return struck.damaged || unprotected && (slices.ContainsFunc(x.World.Crashes(), torn) || slices.ContainsFunc(x.World.TornWrites(), tornByKill))
+		return struck.Damaged || unprotected && (slices.ContainsFunc(x.World.Crashes(), torn) || slices.ContainsFunc(x.World.TornWrites(), tornByKill))
 	}
-	return struck.damaged && among(errkind.ErrDamaged, host.ErrNotExist)
+	return struck.Damaged && among(errkind.ErrDamaged, host.ErrNotExist)
 }
 
 // hasNewMisreads reports whether a disk of another machine has misdirected a read since a process last asked.
@@ -73,22 +74,4 @@ func (x *checkedRun) hasNewMisreads(process string) bool {
 	isNew := misreads > x.ioErrorsAtExit[scope]
 	x.ioErrorsAtExit[scope] = misreads
 	return isNew
-}
-
-// diskFaults sums up the faults that have struck some disks.
-type diskFaults struct {
-	ioErrors uint64 // failed reads, writes and syncs
-	full     bool   // a disk was full, or has a size limit
-	damaged  bool   // a disk lost or changed data without an error
-}
-
-func countDiskFaults(disks []*simdisk.Disk) (f diskFaults) {
-	for _, d := range disks {
-		stats := d.Stats()
-		n := &stats.Struck
-		f.ioErrors += n[simdisk.EIORead] + n[simdisk.EIOWrite] + n[simdisk.FailSync] + stats.Losses
-		f.full = f.full || n[simdisk.Full] > 0 || d.Config().Size > 0
-		f.damaged = f.damaged || stats.Losses+n[simdisk.LostSync]+n[simdisk.LostWrite]+n[simdisk.MisdirectRead]+n[simdisk.MisdirectWrite]+n[simdisk.Rot] > 0
-	}
-	return f
 }

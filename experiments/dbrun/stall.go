@@ -30,7 +30,7 @@ func (x *checkedRun) conditionOf(node string) condition {
 			return diskLost
 		}
 	}
-	if countDiskFaults(disks).damaged {
+	if run.CountDiskFaults(disks).Damaged {
 		return diskDamaged
 	}
 	exits := 0
@@ -93,7 +93,7 @@ func (x *checkedRun) outlivesLostDisks() bool {
 
 	lost := 0
 	for _, n := range x.Topology.Nodes {
-		if !countDiskFaults(x.DisksOf(scenario.MachineOf(n.Name))).damaged {
+		if !run.CountDiskFaults(x.DisksOf(scenario.MachineOf(n.Name))).Damaged {
 			continue
 		}
 		hasCopies := slices.ContainsFunc(x.Topology.Dependencies, func(d scenario.Dependency) bool { return slices.Contains(d.Nodes, n.Name) })

@@ -149,7 +149,7 @@ var otherChecks = []CheckInfo{
 	{"catch-up", Availability, 0, "replicas catch up once faults end", "A replica did not catch up."},
 	{"quiet", Availability, 0, "repairs end once faults end", "Storage kept repairing itself without any fault."},
 	{"leaks", Availability, 0, "servers release their locks, snapshots and pins once clients have left", "A server never released a lock, a snapshot or a pin."},
-	{"exits", Availability, 0, "servers exit only with errors that their design expects after the faults", "A server exited with an unexpected error."},
+	{"exits", Availability, 0, "servers exit only with errors that a fault explains", "A server exited with an unexpected error."},
 	{"needs", DesignRule, 0, "vacuum keeps exactly the row versions that replicas need", "Vacuum did not follow the replicas' feedback."},
 	{"crash-safe", DesignRule, 0, "recovery would succeed after a crash at any disk write", "A disk write broke a rule that recovery depends on."},
 	{"rows", DesignRule, 0, "no WAL record or hint bit takes a row from a snapshot that may see it", "A WAL record or a hint bit broke a rule of tables, indexes or vacuum."},

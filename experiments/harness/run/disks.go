@@ -28,6 +28,29 @@ func (x *Run) DisksOf(machine string) (all []*simdisk.Disk) {
 	return all
 }
 
+// DiskFaults sums up the faults that have struck some disks.
+type DiskFaults struct {
+	IOErrors      uint64 // failed reads, writes and syncs
+	NoSpaceErrors uint64
+	Full          bool // a disk was full, or has a size limit
+	Damaged       bool // a disk lost or changed data without an error
+	Reverted      bool // the page cache has dropped data that a failed sync did not store
+}
+
+// CountDiskFaults returns the totals of some disks since the run began.
+func CountDiskFaults(disks []*simdisk.Disk) (f DiskFaults) {
+	for _, d := range disks {
+		stats := d.Stats()
+		n := &stats.Struck
+		f.IOErrors += n[simdisk.EIORead] + n[simdisk.EIOWrite] + n[simdisk.FailSync] + stats.Losses
+		f.NoSpaceErrors += n[simdisk.Full] + stats.Overflows
+		f.Full = f.Full || n[simdisk.Full] > 0 || d.Config().Size > 0
+		f.Damaged = f.Damaged || stats.Losses+n[simdisk.LostSync]+n[simdisk.LostWrite]+n[simdisk.MisdirectRead]+n[simdisk.MisdirectWrite]+n[simdisk.Rot] > 0
+		f.Reverted = f.Reverted || stats.Reverted > 0
+	}
+	return f
+}
+
 // struck gathers what faults really did.
 func (x *Run) struck() map[string]uint64 {
 	out := x.World.Strikes()

@@ -148,7 +148,7 @@ func (x *Checked) checkExit(process string) {
 
 	exit := x.Recorder.History.Exits[len(x.Recorder.History.Exits)-1]
 	if x.exitVerdict.Green() && !x.Subject.ExplainsExit(exit.Host, x.Recorder.LastExit()) {
-		what := fmt.Sprintf("%s exited at event %d with an error that its design does not expect: %s", process, exit.Event, exit.Reason)
+		what := fmt.Sprintf("%s exited at event %d with an error that no fault explains: %s", process, exit.Event, exit.Reason)
 		x.exitVerdict = checkers.Verdict{Check: "exits", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{Event: exit.Event}}
 	}
 	x.exitedAtPage = x.exitedAtPage || x.Quiet() && errkind.Is(x.Recorder.LastExit(), errkind.ErrBadPage)

@@ -31,8 +31,8 @@ type Extension interface {
 	Settled() bool
 	Finished() bool
 
-	// Disturbed reports whether the extension has injected a fault that is no step of the plan.
-	Disturbed() bool
+	// Disturbed reports whether the extension has injected a fault that a server can have met since an event.
+	Disturbed(server string, since uint64) bool
 
 	// Verdicts returns all checks of the history, including those of keys and values.
 	Verdicts() []checkers.Verdict
@@ -84,7 +84,10 @@ func (e *Env) NoteShutdown(m host.Machine, text string) {
 
 // NoteRestart says that a server's program starts again without a new boot of its machine m.
 // The history then has its next Listen as the end of a recovery.
-func NoteRestart(m host.Machine) { m.(*served).opened = false }
+func NoteRestart(m host.Machine) {
+	s := m.(*served)
+	s.boot = s.env.noteBoot(s.Name())
+}
 
 // ExtensionOf returns the Extension of the run in which a server of a Spec boots.
 func ExtensionOf(m host.Machine) Extension { return m.(*served).env.extension }

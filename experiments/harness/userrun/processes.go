@@ -63,7 +63,7 @@ func (e *Env) addServers(cfg *sim.Config) {
 			}
 			seenCrashes = len(crashes)
 
-			boot(&served{Machine: run.RecordExits(m, e.Recorder), env: e})
+			boot(&served{Machine: run.RecordExits(m, e.Recorder), env: e, boot: e.noteBoot(h.Name)})
 			e.Recorder.Exit(m, errors.New("its boot function returned, which ends a process"))
 		}
 		cfg.Hosts = append(cfg.Hosts, h)
@@ -74,16 +74,16 @@ func (e *Env) addServers(cfg *sim.Config) {
 // exits, and that it begins to serve.
 type served struct {
 	host.Machine
-	env    *Env
-	opened bool
+	env  *Env
+	boot *serverBoot
 }
 
 // Listen opens the boot: a server listens once it has recovered. Where it is
 // the only one, no request of an earlier boot can still take effect then, as
 // connections die with their process (rule C4 of checkers).
 func (s *served) Listen(port host.Port, accept func(host.Conn)) {
-	if !s.opened {
-		s.opened = true
+	if !s.boot.isOpen {
+		s.boot.isOpen, s.boot.recoveredWrites = true, s.env.unfinishedWrites(s.env.World.MachineOf(s.Name()))
 		s.env.Recorder.Boot(checkers.Boot{Host: s.Name(), Boot: s.Boot(), Follower: len(s.env.spec.World.Hosts) > 1})
 	}
 	s.Machine.Listen(port, accept)

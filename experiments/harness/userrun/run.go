@@ -29,6 +29,7 @@ type Env struct {
 	extension Extension // nil unless Spec.Extend is set
 	workload  *Workload
 	evidence  *evidence
+	boots     map[string]*serverBoot // the latest of each server
 }
 
 // start is the scenario's Start.
@@ -52,7 +53,7 @@ func (c *Spec) start(p faults.Plan, opt run.Options) (*run.Run, error) {
 
 // Install makes x a checked run of the servers. x must have its settings.
 func (c *Spec) Install(x *run.Run) (_ *Workload, err error) {
-	e := &Env{Plan: x.Plan, spec: c}
+	e := &Env{Plan: x.Plan, spec: c, boots: map[string]*serverBoot{}}
 	e.Plan.Seed = x.Seed
 	e.Checked = run.NewChecked(x, e)
 	e.Budget = c.patience()
@@ -97,11 +98,6 @@ func (e *Env) crash(machine string) {
 			}
 		}
 	}
-}
-
-// ExplainsExit implements run.Subject. Any earlier fault explains an exit.
-func (e *Env) ExplainsExit(string, error) bool {
-	return e.FaultStruck() || e.extension != nil && e.extension.Disturbed()
 }
 
 // InitTime implements run.Subject.

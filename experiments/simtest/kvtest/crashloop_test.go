@@ -35,14 +35,14 @@ func TestCrashLoop(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sc, err := build(scenario(func(m host.Machine) {
-				m.Sleep(time.Microsecond) // an exit before the first fault would be a failure of its own
+				m.Sleep(time.Microsecond) // an exit before the disk is lost would be a failure of its own
 				if c.refuses(m) {
 					m.Exit(errors.New("not yet"))
 				}
 				files(m)
 			}))
 			require.NoError(t, err)
-			p, err := faults.Parse("plan", "tornpage plan 1\nscenario TestStore clients=1 ops=4\nseed 1\nat 0s for 1ms pause c1\n")
+			p, err := faults.Parse("plan", "tornpage plan 1\nscenario TestStore clients=1 ops=4\nseed 1\nat 0s disk server/disk lose\n")
 			require.NoError(t, err)
 
 			m, err := sc.Trace(p, harness.Options{})

@@ -104,7 +104,9 @@ func (w *world) hold(p *serverProcess, d *kernel.HeldGoroutine) bool {
 
 	h.step, h.length = w.chooseLength(p, d)
 	w.heldStatements = append(w.heldStatements, h)
-	w.held = w.held || h.length > ordinaryDelay
+	if h.length > ordinaryDelay {
+		w.noteHold()
+	}
 	p.Logf("a goroutine waits for %v before %s", h.length, d.Place)
 	w.reachIfAwaited(p, markDelayed)
 	answers := w.answers
@@ -133,7 +135,8 @@ func (w *world) prolong(p *serverProcess, h *heldStatement) {
 	mayServeRead := func() bool { return w.pendingReads.upTo(h.event) >= w.longDelays.upTo(h.event) }
 	target, patience := w.answers+w.options.DelayOps, 2*ordinaryDelay // which outlasts a short delay under a lock
 	for before := 0; before < w.answers && w.answers < target && mayServeRead() && h.length < env.Settings.Timeout/2 && !env.Quiet(); {
-		before, w.held = w.answers, true
+		before = w.answers
+		w.noteHold()
 		h.length += patience
 		p.Sleep(patience)
 		p.Logf("the goroutine before %s has now waited for %v", h.Place, h.length)

@@ -67,14 +67,19 @@ func (w *world) holdsOf(m host.Machine) kernel.Holds {
 	holds := kernel.Holds{Goroutine: w.options.Pause, Sync: w.options.HoldSyncs, Message: w.options.HoldMessages}
 	holds.Allowed = func() bool { return !w.run.Env.Quiet() }
 	holds.Began = func(mark string) {
-		w.held = true
+		w.noteHold()
 		w.reachIfAwaited(m, mark)
 	}
 	return holds
 }
 
-// Disturbed implements userrun.Extension.
-func (w *world) Disturbed() bool { return w.held || len(w.known) > 0 }
+// noteHold records that some server's goroutine, sync or message is being held.
+func (w *world) noteHold() { w.heldAt = w.run.Env.World.Event() }
+
+// Disturbed implements userrun.Extension. A known failure can leave any state behind.
+func (w *world) Disturbed(server string, since uint64) bool {
+	return w.heldAt > since || w.server(server).damaged || len(w.known) > 0
+}
 
 // awaitTurn waits until a client's operation with this number is due, or the faults end. The schedule is fixed:
 // a client that an outage has held up catches up at full speed, and shrinking does not move the other operations.

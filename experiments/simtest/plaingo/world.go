@@ -30,7 +30,7 @@ type world struct {
 	awaited    map[string]bool // the marks that the plan waits for
 	servedAt   time.Duration   // when a client first got an answer
 	answers    int             // successful calls of the scenario's functions
-	held       bool            // a goroutine, a sync or a message has been held back
+	heldAt     uint64          // the last event at which a goroutine, a sync or a message was held back
 	leaders    leaderDetector
 	values     []faults.KV        // of Scenario.Settings
 	known      []checkers.Verdict // a known failure after which the run went on
