@@ -28,9 +28,10 @@ type Client struct {
 
 	isUnanswered bool // its last operation has an unknown outcome
 
-	onReplica     bool             // its current operation goes there
-	awaitsReplica bool             // it has found the replica unreachable, and done nothing since
-	unreachableAt [2]time.Duration // by side: when it last failed to connect
+	staysOnReplica bool             // it is one of the clients that use only the replica during an outage
+	onReplica      bool             // its current operation goes there
+	awaitsReplica  bool             // it has found the replica unreachable, and done nothing since
+	unreachableAt  [2]time.Duration // by side: when it last failed to connect
 
 	firstOp  int  // the length of the history when the current operation began
 	calm     bool // the current operation began after the faults
@@ -60,6 +61,9 @@ func (all *Clients) New(worker int, name string, onFinish func()) *Client {
 	return &Client{Worker: worker, Name: name, Ops: (s.Ops + s.Clients - 1) / s.Clients, all: all, onFinish: onFinish}
 }
 
+// idlePause is how long a client waits once it has done its share.
+const idlePause = 20 * time.Millisecond
+
 // Next waits until the next operation is due, or returns false if the client is
 // done. It resets r to a stream that depends only on the seed, the client and the
 // operation's number, so shrinking can drop an operation and leave the others.
@@ -75,6 +79,12 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 			c.think(m, c.drawPause(r))
 		}
 		testsService := c.all.run != nil && c.all.run.service.needsWork() || c.isProbing()
+
+		// Operations beyond the share probe the writer. A replica answers at once, and would fill the history with reads that probe nothing.
+		if testsService && c.Done >= c.Ops && c.staysOnReplica {
+			m.Sleep(idlePause)
+		}
+
 		switch {
 		case c.all.Mode == setting.Measured:
 			return true
@@ -82,11 +92,11 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 			c.Done++
 		case c.Done < c.Ops, testsService, c.all.Quiet() && !c.over(): // the faults may have ended during the pause
 			c.triedAt = c.all.Recorder.Now()
-			c.calm, c.onReplica = c.all.Quiet(), false
+			c.calm, c.onReplica, c.staysOnReplica = c.all.Quiet(), false, false
 			c.firstOp = len(c.all.Recorder.History.Ops)
 			return true
 		default:
-			m.Sleep(20 * time.Millisecond) // only the operations after the faults remain
+			m.Sleep(idlePause) // only the operations after the faults remain
 		}
 	}
 	c.Finish()

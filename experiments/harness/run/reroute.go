@@ -45,6 +45,7 @@ func (c *Client) UsesReplica(drawn bool) bool {
 		if (c.isUnreachable(false) || c.isUnreachable(true)) && x.stepHasActed() {
 			isOverdue := x.Quiet() && x.World.Now() > x.QuietAt+longestReroute
 			c.onReplica = c.Worker%2 == 0 && (drawn || !isOverdue)
+			c.staysOnReplica = c.onReplica
 		}
 
 	// A lone client takes turns. After the faults it waits, or it could finish without ever reaching that server.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -124,31 +123,19 @@ func TestHuntByStrategy(t *testing.T) {
 	require.NotZero(t, failed)
 }
 
-// The default load makes commits overlap: it often has many clients that hardly pause, and those share syncs.
+// The default plans make commits overlap under their faults: there is a group of commits for every 50 operations.
 func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 	testtier.FullOnly(t)
 	sc, err := experiments.Find("quorum/register")
 	require.NoError(t, err)
 
-	const seeds = 300
-	var saturated []faults.Plan
-	for seed := uint64(1); seed <= seeds; seed++ {
-		plan := search.Correlated{}.Plan(sc.Harness(), 2*seed) // the odd seeds are drills, which set their own pace
-		load := faults.NewValues("", plan.Params)
-		if load.Int("clients", 1, 1, 1<<30) >= 16 && load.Duration("think", time.Hour, 0, time.Hour) <= time.Millisecond {
-			saturated = append(saturated, plan)
-		}
-	}
-	require.GreaterOrEqual(t, len(saturated), seeds/6)
+	totals, err := search.Hunt{Scenario: sc.Harness(), From: 1, Seeds: 300, Jobs: 2, Strategy: search.Correlated{}}.Run(t.Context())
+	require.NoError(t, err)
+	require.Empty(t, totals.Failures)
 
-	grouped, operations := 0, 0
-	for _, plan := range saturated[:12] {
-		r := runGreen(t, plan.WithSteps(nil), run.Options{}) // under lasting faults, a few clients work on alone
-		grouped += int(r.Marks["commit.grouped"])
-		operations += len(r.History.Ops)
-	}
+	grouped, operations := totals.Marks["commit.grouped"], totals.Outcomes.All()
 	t.Logf("%d groups of commits in %d operations", grouped, operations)
-	require.GreaterOrEqual(t, 100*grouped, 3*operations)
+	require.GreaterOrEqual(t, 50*grouped, operations)
 }
 
 // Plans with windows depend neither on the jobs nor on where a hunt starts, although they

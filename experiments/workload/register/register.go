@@ -26,10 +26,7 @@ func Workload() scenario.Workload {
 		Settings: slices.Concat(scenario.Common("keys", "group", "writes", "deletes", "mix", "value.bytes", "value.fixed"),
 			scenario.Declare(setting.ReadIndexedTable), scenario.Declare(setting.ReadDrain)),
 		SearchWeight: 32,
-		Profile: faults.Profile{Variants: []faults.Variant{{ // commits, not page reads, are the bottleneck
-			Params: []faults.KV{{Key: "clients", Value: "32"}, {Key: "think", Value: "0s"}, {Key: "timeout", Value: "1s"}, {Key: "keys", Value: "96"}},
-			Config: []faults.KV{{Key: "pool.pages", Value: "256"}},
-		}}},
+		Profile:      faults.Profile{Variants: []faults.Variant{commitBound("32", "0s"), commitBound("16", "1ms")}},
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"4", "2", "8"}},
 			{Key: "keys", Values: []string{"48", "96"}},
@@ -37,6 +34,17 @@ func Workload() scenario.Workload {
 		},
 		Measured: []faults.KV{{Key: "keys", Value: "10000"}},
 		New:      newDriver,
+	}
+}
+
+// commitBound returns settings under which commits, and not page reads, are the bottleneck, so that faults meet groups of commits.
+func commitBound(clients, think string) faults.Variant {
+	return faults.Variant{
+		Params: []faults.KV{
+			{Key: "clients", Value: clients}, {Key: "think", Value: think}, {Key: "timeout", Value: "1s"},
+			{Key: "keys", Value: "96"}, {Key: "writes", Value: "90"},
+		},
+		Config: []faults.KV{{Key: "pool.pages", Value: "256"}},
 	}
 }
 
