@@ -44,6 +44,19 @@ func TestLoopingServerOverrunsItsEvents(t *testing.T) {
 	require.Less(t, m.Events, uint64(1_000_000))
 }
 
+func TestFloodingServerOverrunsItsMemory(t *testing.T) {
+	m := onRestart(t, func(m host.Machine) {
+		const unreadPort = 99
+		for message := make([]byte, 20<<10); ; m.Sleep(time.Microsecond) {
+			m.Send(m.Lookup(m.Name()), unreadPort, message)
+		}
+	})
+
+	require.Equal(t, checkers.Broken, m.Worst().Result)
+	require.Contains(t, m.Worst().What, "limit of memory")
+	require.Less(t, m.Events, uint64(110_000))
+}
+
 // An earlier fault explains no exit of a design that declares none.
 func TestUndeclaredExitIsNotExcused(t *testing.T) {
 	m := onRestart(t, func(m host.Machine) { m.Exit(errors.New("out of ideas")) })
