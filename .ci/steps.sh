@@ -1,13 +1,13 @@
-# Step runner shared by .ci/run, .ci/soak and .ci/refresh. A script lists its steps in the
-# array "steps", defines step_NAME for each, and calls run_steps "$@". Steps that
-# are left out on purpose go in the array "omitted".
+# Step runner shared by .ci/run, .ci/soak and .ci/refresh. A script lists its default steps in the
+# array "steps" and the others in "further", defines step_NAME for each, and calls run_steps "$@".
 journal=
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 export GOGC=400 # the compiler and the linters spend much of their time collecting garbage
-# Debug information slows every build, and vet has a step of its own. The tag adds the tests that the quick tier would only skip.
-GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=full"
+# No flag may change how a package compiles, or these scripts would share no build cache with a plain "go test".
+# Vet has a step of its own. The tag adds the tests that the quick tier would only skip.
+GOFLAGS="$(go env GOFLAGS) -ldflags=-w -vet=off -tags=full"
 export GOFLAGS
 
 release=ea5f7a41 # programs that follow its manual must keep working
@@ -55,24 +55,26 @@ lint_module() {
 	"$staticcheck" "${@:2}"
 }
 
-# hunt_zoo hunts planted bugs once. It also fails on a bug of the real engine, which the command only reports.
-hunt_zoo() {
-	tornpage zoo --trials 1 --no-shrink "$@" | tee "$scratch/zoo"
-	! grep -q 'fails without any planted bug' "$scratch/zoo"
-}
-
 # notice saves a message for the end of the run, where it cannot scroll away.
 notice() { printf '%s\n' "$@" >>"$scratch/notices"; }
 
-# check_steps fails if a step is in no list, because nothing would ever run it.
-check_steps() {
-	local name
-	for name in $(compgen -A function step_); do
-		if [[ " ${steps[*]} ${omitted[*]:-} " != *" ${name#step_} "* ]]; then
-			echo "$0 defines $name, but \"${name#step_}\" is not in its list of steps" >&2
-			return 1
-		fi
-	done
+# steps_of prints the steps that .ci/checks lists for an occasion.
+steps_of() { awk -v when="$1" '$1 == when { print $2 }' .ci/checks; }
+
+# run_step runs one step. A script can redefine it.
+run_step() { "step_$1"; }
+
+# record_times appends the times of a step, and of the packages in its log, to the file $times.
+record_times() {
+	printf '%d\t%s\t\n' "$2" "$1"
+	awk -v step="$1" '($1 == "ok" || $1 == "FAIL") && $3 ~ /^[0-9.]+s$/ { printf "%.1f\t%s\t%s\n", $3, step, $2 }' "$3"
+} >>"$times"
+
+print_slowest_packages() {
+	sort -rn "$times" | awk -F '\t' '$3 && ++n <= 10 {
+		if (n == 1) print "\n=== slowest packages"
+		printf "%5ds  %-12s %s\n", $1, $2, $3
+	}'
 }
 
 # source_version identifies the source for which the journal records a step.
@@ -83,23 +85,26 @@ source_version() { { git rev-parse HEAD; git diff HEAD; } | git hash-object --st
 # a file, passed steps are recorded there, and skipped until source_version changes.
 run_steps() {
 	local name line commit begin code result failed=0 summary=()
-	check_steps || return
+	local all=("${steps[@]}" ${further[@]+"${further[@]}"}) out=out/${0##*/}
+	local times=$out/times.tsv
 	if [[ ${1:-} == --list ]]; then
 		printf '%s\n' "${steps[@]}"
 		return
 	fi
 	if [[ ${1:-} == --list-all ]]; then
-		compgen -A function step_ | sed 's/^step_//'
+		printf '%s\n' "${all[@]}"
 		return
 	fi
 	(($#)) || set -- "${steps[@]}"
 	for name; do
-		if ! declare -F "step_$name" >/dev/null; then
+		if [[ " ${all[*]} " != *" $name "* ]]; then
 			echo "unknown step \"$name\"; $0 --list-all shows them" >&2
 			return 64
 		fi
 	done
 	[[ -z $journal ]] || commit=$(source_version)
+	mkdir -p "$out"
+	: >"$times"
 	exec 2>&1
 	trap 'exit 130' INT
 	go version
@@ -113,13 +118,15 @@ run_steps() {
 		printf '\n=== %s\n' "$name"
 		begin=$SECONDS
 		# Not part of an "if" or "||", where bash would ignore set -e.
-		(set -e; "step_$name")
-		code=$? result=ok
+		(set -e; run_step "$name") 2>&1 | tee "$out/$name.log"
+		code=${PIPESTATUS[0]} result=ok
+		record_times "$name" $((SECONDS - begin)) "$out/$name.log"
 		((code == 0)) || result="FAILED ($code)" failed=1
 		summary+=("$(printf '%5ds  %-12s %s' $((SECONDS - begin)) "$name" "$result")")
 		[[ -z $journal || $result != ok ]] || echo "$commit ${summary[${#summary[@]} - 1]}" >>"$journal"
 	done
-	printf '\n=== summary (%ds)\n' "$SECONDS"
+	print_slowest_packages
+	printf '\n=== summary (%ds); %s has the logs and all times\n' "$SECONDS" "$out"
 	printf '%s\n' "${summary[@]}"
 	if [[ -s $scratch/notices ]]; then
 		printf '\n=== notices\n'

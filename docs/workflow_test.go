@@ -24,7 +24,8 @@ func TestWorkflows(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "simulation.yml")
 	require.NoError(t, os.WriteFile(file, workflow[1], 0o644))
-	output, err := exec.Command("actionlint", file, "../.github/workflows/ci.yml", "../.github/workflows/soak.yml", "../.github/workflows/pages.yml").CombinedOutput()
+	workflows, _ := filepath.Glob("../.github/workflows/*.yml")
+	output, err := exec.Command("actionlint", append(workflows, file)...).CombinedOutput()
 	require.NoError(t, err, "%s", output)
 }
 
