@@ -143,18 +143,19 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestLength limits the words of all Markdown except the generated pages and the labs.
-// To make room, leave a topic out.
+// TestLength limits the prose of all Markdown except the generated pages and the labs.
+// Code and comments do not count, so that an example can be whole. To make room, leave a topic out.
 func TestLength(t *testing.T) {
 	uncounted := regexp.MustCompile(`^docs/(claims|cli|settings)\.md$|/labs/`)
+	notProse := regexp.MustCompile("(?s)```.*?```|<!--.*?-->")
 	words := 0
 	for name, text := range readTreeExcept(t, []string{".git", "out"}, ".md") {
 		if !uncounted.MatchString(filepath.ToSlash(name)) {
-			words += len(strings.Fields(text))
+			words += len(strings.Fields(notProse.ReplaceAllString(text, "")))
 		}
 	}
 
-	assert.LessOrEqual(t, words, 51_600, "all Markdown")
+	assert.LessOrEqual(t, words, 50_078, "all prose")
 	assert.LessOrEqual(t, len(strings.Fields(readText(t, "../README.md"))), 900, "the README")
 }
 
