@@ -108,12 +108,20 @@ func (sc tuner) Fit(p faults.Plan, c run.Overrides) faults.Plan {
 			continue
 		}
 
-		drawn, _ := faults.Lookup(p.Config, s.Key)
+		line := &p.Config
+		if _, isParam := faults.Lookup(p.Params, s.Key); isParam {
+			line = &p.Params
+		}
+
+		drawn, _ := faults.Lookup(*line, s.Key)
+		if timeout, _ := time.ParseDuration(drawn); s.SoftTimeout && timeout >= time.Second {
+			continue // it already outlasts many round trips
+		}
 		if s.NetworkTimeout { // the plan then shows the value
 			drawn = cmp.Or(drawn, s.Default)
 		}
 		if value, ok := multiply(drawn, factor); ok {
-			p.Config = faults.WithValues(p.Config, faults.KV{Key: s.Key, Value: value})
+			*line = faults.WithValues(*line, faults.KV{Key: s.Key, Value: value})
 		}
 	}
 	return p

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
 	"tornpage/faults"
 )
 
@@ -77,7 +78,22 @@ func ForSettings(s Strategy, fixed []faults.KV) Strategy {
 	case *Windows:
 		return &Windows{Correlated: correlated}
 	}
+
+	if setting.ReadHardware(setting.NewValues(faults.Plan{Config: fixed}, nil)).NetworkSlowdown() > 1 {
+		return fitted{s, run.Overrides(correlated)}
+	}
 	return s
+}
+
+// fitted lengthens the timeouts that a strategy has drawn, to suit the caller's slow network.
+type fitted struct {
+	Strategy
+	overrides run.Overrides
+}
+
+// Plan implements Strategy.
+func (f fitted) Plan(sc run.Scenario, seed uint64) faults.Plan {
+	return tunerOf(sc).Fit(f.Strategy.Plan(sc, seed), f.overrides)
 }
 
 // FindStrategy returns the strategy of a name.
