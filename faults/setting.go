@@ -3,6 +3,7 @@ package faults
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,8 +47,8 @@ var postgresAliases = []postgresAlias{
 	{"autovacuum_naptime", "vacuum.nap", defaultUnit("s")},
 	{"autovacuum_vacuum_threshold", "vacuum.threshold", nil},
 	{"autovacuum_vacuum_insert_threshold", "vacuum.inserts", nil},
-	{"autovacuum_vacuum_scale_factor", "vacuum.percent", fractionToPercent},
-	{"autovacuum_vacuum_insert_scale_factor", "vacuum.insert-percent", fractionToPercent},
+	{"autovacuum_vacuum_scale_factor", "vacuum.percent", scaleFactorToPercent},
+	{"autovacuum_vacuum_insert_scale_factor", "vacuum.insert-percent", scaleFactorToPercent},
 	{"vacuum_cost_page_miss", "vacuum.miss-cost", nil},
 	{"autovacuum_vacuum_cost_delay", "vacuum.delay", defaultUnit("ms")},
 	{"vacuum_cost_delay", "vacuum.delay", defaultUnit("ms")},
@@ -228,6 +229,15 @@ func fractionToPercent(value string) (string, error) {
 		return "", fmt.Errorf("expected a fraction from 0 to 1 with at most two decimals, found %s", quote(value))
 	}
 	return strconv.FormatUint(num*100/den, 10), nil
+}
+
+// scaleFactorToPercent rounds to a thousandth of a percent.
+func scaleFactorToPercent(value string) (string, error) {
+	factor, err := strconv.ParseFloat(value, 64)
+	if isInRange := factor >= 0 && factor <= 100; err != nil || !isInRange {
+		return "", fmt.Errorf("expected a number from 0 to 100, found %s", quote(value))
+	}
+	return FormatThousandths(int64(math.Round(factor * 100_000))), nil
 }
 
 func boolToCompression(value string) (string, error) {

@@ -47,15 +47,15 @@ type Policy struct {
 	// Threshold is the number of dead versions below which nothing is done; 0:
 	// 50 (autovacuum_vacuum_threshold).
 	Threshold uint64
-	// Percent of the live rows is added to Threshold; 0: 20
+	// Share of the live rows, in units of 1/WholeTable, is added to Threshold; 0: a fifth
 	// (autovacuum_vacuum_scale_factor 0.2); negative: none.
-	Percent int64
-	// InsertThreshold and InsertPercent say the same of rows inserted, so that
-	// tables that only grow get a visibility map; 0: 1,000 and 20
+	Share int64
+	// InsertThreshold and InsertShare say the same of rows inserted, so that
+	// tables that only grow get a visibility map; 0: 1,000 and a fifth
 	// (autovacuum_vacuum_insert_threshold and _scale_factor). InsertThreshold
 	// negative: inserts alone are no reason.
 	InsertThreshold int64
-	InsertPercent   int64
+	InsertShare     int64
 	// SkipInsertOnly leaves the tables without dead versions to whoever calls Engine.VacuumInsertOnlyTables.
 	SkipInsertOnly bool
 
@@ -70,14 +70,14 @@ type Policy struct {
 // Due reports that a table with these counters wants a vacuum. More than the
 // bound is wanted, not the bound itself (relation_needs_vacanalyze).
 func (p Policy) Due(c Counters) bool {
-	dead := orDefault(p.Threshold, 50) + share(c.Live, p.Percent)
+	dead := orDefault(p.Threshold, 50) + share(c.Live, p.Share)
 	if c.Dead > dead {
 		return true
 	}
 	if p.InsertThreshold < 0 || p.SkipInsertOnly && c.Dead == 0 {
 		return false
 	}
-	return c.Inserted > uint64(orDefault(p.InsertThreshold, 1000))+share(c.Live, p.InsertPercent)
+	return c.Inserted > uint64(orDefault(p.InsertThreshold, 1000))+share(c.Live, p.InsertShare)
 }
 
 // blocksToAnalyze returns how many of a table's blocks ANALYZE should now sample from. All
@@ -93,15 +93,18 @@ func (p Policy) blocksToAnalyze(c Counters, blocks uint32) uint32 {
 	return 0
 }
 
-// share is so many hundredths of rows.
-func share(rows uint64, percent int64) uint64 {
-	percent = orDefault(percent, 20)
-	if percent < 0 {
+// WholeTable is the Policy.Share that stands for all rows.
+const WholeTable = 100_000
+
+// share returns parts/WholeTable of rows.
+func share(rows uint64, parts int64) uint64 {
+	parts = orDefault(parts, WholeTable/5)
+	if parts < 0 {
 		return 0
 	}
-	// Divided first: rows times percent could overflow for what a broken
+	// Divided first: rows times parts could overflow for what a broken
 	// counter says.
-	return rows/100*uint64(percent) + rows%100*uint64(percent)/100
+	return rows/WholeTable*uint64(parts) + rows%WholeTable*uint64(parts)/WholeTable
 }
 
 // orDefault is v, or d where v is zero.

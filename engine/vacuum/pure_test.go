@@ -29,9 +29,9 @@ func TestDue(t *testing.T) {
 		{"1,200 inserted, 1,000 live", Policy{}, Counters{Live: 1000, Inserted: 1200}, false},
 		{"1,201 inserted, 1,000 live", Policy{}, Counters{Live: 1000, Inserted: 1201}, true},
 		{"inserts do not count", Policy{InsertThreshold: -1}, Counters{Inserted: 1 << 40}, false},
-		{"no scale", Policy{Percent: -1}, Counters{Live: 1 << 40, Dead: 51}, true},
-		{"own numbers", Policy{Threshold: 1, Percent: 50}, Counters{Live: 3, Dead: 2}, false},
-		{"own numbers", Policy{Threshold: 1, Percent: 50}, Counters{Live: 3, Dead: 3}, true},
+		{"no scale", Policy{Share: -1}, Counters{Live: 1 << 40, Dead: 51}, true},
+		{"own numbers", Policy{Threshold: 1, Share: WholeTable / 2}, Counters{Live: 3, Dead: 2}, false},
+		{"own numbers", Policy{Threshold: 1, Share: WholeTable / 2}, Counters{Live: 3, Dead: 3}, true},
 		{"counters at their end", Policy{}, Counters{Live: 1<<64 - 1, Dead: 1 << 62}, true},
 	} {
 		require.Equal(t, c.want, c.p.Due(c.c), "%s: %+v", c.why, c.c)
