@@ -26,8 +26,8 @@ const applicationAdvice = "An application must be sequential: its clients take t
 // Application is sequential code that uses PostgreSQL through database/sql.
 type Application struct {
 	Schema string // creates and fills the tables; the same in every run
-	// Operation is called repeatedly by each client. Its error only ends that operation,
-	// unless its SQL or a Scan is invalid. It must end the transactions that it begins.
+	// Operation is called repeatedly by each client. Its error only ends that operation, unless it is that of an invalid Scan.
+	// Invalid SQL fails the test even if its error is dropped. It must end the transactions that it begins.
 	Operation func(*Session) error
 	// Invariant, if set, is called after the final recovery, and again if a fault interrupts it. Its error breaks the check "invariant".
 	Invariant func(*sql.DB) error

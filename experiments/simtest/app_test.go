@@ -158,6 +158,23 @@ func TestAppSeedsKeepTheGuarantees(t *testing.T) {
 	builtin(t, testtier.Pick("seeds=2", "seeds=20"), "streaming/sql", app(oneTable, insert), noLosses).requirePass(t, "seeds 1 to")
 }
 
+func TestAppWithATransactionInOneCall(t *testing.T) {
+	t.Chdir(t.TempDir())
+	operation := func(s *simtest.Session) error {
+		_, err := s.DB.Exec("BEGIN; INSERT INTO t VALUES (1); COMMIT")
+		return err
+	}
+	builtin(t, "seeds=1", "local/sql", app(oneTable, operation)).requirePass(t, "seeds 1 to 1")
+}
+
+func TestSlowNetworkAloneBreaksNothing(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	for _, strategy := range []string{"swarm", "pct", "correlated"} {
+		builtin(t, "seeds=3 strategy="+strategy, "mirrored/register", simtest.Set("net.cross", "40ms")).requirePass(t, "seeds 1 to 3")
+	}
+}
+
 func TestAppMistakes(t *testing.T) {
 	exec := func(query string) func(*simtest.Session) error {
 		return func(s *simtest.Session) error {
@@ -196,7 +213,9 @@ func TestAppMistakes(t *testing.T) {
 		{"inconclusive: no operation of the application", oneTable, func(*simtest.Session) error { return nil }},
 		{"last error of a statement was: null value", "CREATE TABLE t (n bigint, m int NOT NULL)", reads(insert)},
 		{noWrite, oneTable, reads(exec("UPDATE t SET n = 1"))},
-		{noWrite, oneTable, reads(exec("INSERT INTO t VALUES ('one')"))},
+		{noWrite, oneTable, reads(exec("INSERT INTO t VALUES (1 / 0)"))},
+		{"22P02", oneTable, sometimes(reads(exec("INSERT INTO t VALUES ('one')")))},
+		{"54000", "CREATE TABLE t (n bigint, s text)", sometimes(reads(exec("INSERT INTO t VALUES (1, repeat('a', 10000))")))},
 		{noWrite, oneTable, reads(exec("BEGIN; INSERT INTO t VALUES (1); ROLLBACK"))},
 		{noWrite, oneTable, reads(exec("BEGIN; SAVEPOINT s; INSERT INTO t VALUES (1); ROLLBACK TO s; COMMIT"))},
 		{`in "DELETE FROM u"`, oneTable, sometimes(reads(exec("DELETE FROM u")))},

@@ -24,8 +24,9 @@ import (
 const CommitMark = "sql.committed"
 
 var (
-	// invalidStates are the SQLSTATEs of unsupported SQL, of syntax errors and unknown names, and of a wrong number of parameters.
-	invalidStates = []string{notSupported, "42", "08P01"}
+	// invalidStates are the SQLSTATEs of unsupported SQL, of syntax errors and unknown names, of a wrong number of parameters,
+	// and of the engine's limits, such as the size of a row.
+	invalidStates = []string{notSupported, "42", "08P01", "54"}
 	// duplicateStates say that a column, constraint, schema or table exists. That is the usual end of a race to create it.
 	duplicateStates = []string{"42701", "42710", "42P06", "42P07"}
 	// scanError matches the errors of sql.Rows.Scan, which have no type.
@@ -172,15 +173,25 @@ func (c AppConn) Exec(text string, encode func(types []uint32) ([][]byte, error)
 	}
 
 	// The application may drop this error, as a retry loop does.
-	isInvalid = isInvalid || hasState(err, invalidStates...) && !hasState(err, duplicateStates...)
+	isInvalid = isInvalid || hasState(err, invalidStates...) && !hasState(err, duplicateStates...) || c.hasInvalidLiteral(err)
 	if isInvalid && c.owner.state.invalid == nil {
 		c.owner.state.invalid = fmt.Errorf("%w, in %q", err, text)
 	}
 
 	isTemporary := c.worker == 0 && hasState(err, serializationFailure) // NDB's, since the invariant has no rival
 	c.owner.interrupted = c.owner.interrupted || !c.toReplica && (c.conn.Broken() != nil || causedByFault(err) || isTemporary)
-	c.owner.worked = c.owner.worked || err == nil && !outsideTransaction.MatchString(result.Tag) && result.Tag != "ROLLBACK"
+	if err == nil {
+		isControl := outsideTransaction.MatchString(result.Tag) || result.Tag == "ROLLBACK"
+		hasSeveral := strings.Contains(strings.TrimRight(text, "; \t\r\n"), ";") // the tag is only that of the last
+		c.owner.worked = c.owner.worked || !isControl || hasSeveral
+	}
 	return result, err
+}
+
+// hasInvalidLiteral reports whether an error is about a value in the statement's text, and not about a parameter or a row.
+func (c AppConn) hasInvalidLiteral(err error) bool {
+	const dataException = "22"
+	return hasState(err, dataException) && c.conn.LastError != nil && c.conn.LastError.Position > 0
 }
 
 // checkInvariant calls the invariant again if it may have failed because the database is still recovering.
