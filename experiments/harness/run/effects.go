@@ -70,7 +70,7 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot, faults.Switchover:
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot, faults.Switchover, faults.Heal:
 		e.Hits = 1
 	}
 	if c.changesNothing(action) {
@@ -112,6 +112,13 @@ func (c *effectCounter) changesNothing(action faults.Action) bool {
 	switch a := action.(type) {
 	case faults.Pause:
 		return !c.world.Up(a.Host)
+	case faults.Heal:
+		for step := range c.open {
+			if len(c.steps[step].Action.Kinds()) > 0 && faults.Describe(c.steps[step].Action).Peer.Name != "" {
+				return false
+			}
+		}
+		return true // no link has a fault
 	case faults.Switchover:
 		return !c.world.Up(a.Host)
 	case faults.Kill: // it delays the restart of a process that has exited

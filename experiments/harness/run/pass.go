@@ -213,7 +213,7 @@ func (r *Result) TookEffect(step int) bool {
 	}
 
 	switch s.Action.(type) {
-	case faults.Boot, faults.Cancel, faults.Operator, faults.Switchover:
+	case faults.Boot, faults.Cancel, faults.Operator, faults.Switchover, faults.Heal:
 		return r.Effects[step].Hits > 0
 	}
 	return len(s.Action.Kinds()) == 0 || r.Effects[step].Hits > 0

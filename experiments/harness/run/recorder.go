@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -256,6 +257,7 @@ type recordedMachine struct {
 }
 
 func (m recordedMachine) Exit(reason error) {
+	reason = cmp.Or(reason, errors.New("it called Exit without an error"))
 	m.recorder.Exit(m.Machine, reason)
 	m.Machine.Exit(reason)
 }
