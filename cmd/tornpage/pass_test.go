@@ -39,6 +39,8 @@ func TestPassNeedsEvidence(t *testing.T) {
 		{"hunt --seeds 2", inVain, app.ExitUnknown, "switchover db) took no effect"},
 		{"hunt --seeds 2", local + "at 20ms for 5ms kill db\n", app.ExitClean, "clean"},
 		{"hunt --seeds 2", local + "at 20ms boot db\n", app.ExitUnknown, "boot db) took no effect"},
+		{"hunt --seeds 2", local + "at 20ms heal db <-> c1\n", app.ExitUnknown, "c1) took no effect"},
+		{"hunt --seeds 2", local + "at 10ms cut db <-> c1\nat 200ms heal db <-> c1\n", app.ExitClean, "clean"},
 		{"hunt --seeds 2", outage + "at 15ms kill db\n", app.ExitUnknown, "kill db) took no effect"},
 		{"hunt --seeds 2", outage + "at 15ms for 2ms nic db-m slow=10x\n", app.ExitUnknown, "slow=10x) took no effect"},
 		{"hunt --seeds 2", outage + "at 15ms for 50ms nic db-m slow=10x\n", app.ExitClean, "clean"},
@@ -109,4 +111,18 @@ func TestStudyOfAFailedSwitchoverIsInconclusive(t *testing.T) {
 	_, stderr, code = call(append(study, "--fault", "at 100ms for 1800ms kill db2")...)
 	require.Equal(t, app.ExitUnknown, code, stderr)
 	require.Contains(t, stderr, `switchover db2" took no effect`)
+}
+
+func TestStudyNamesASplitBrain(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	study := strings.Fields("study ndb/tpcb --set keys=2000 --set rate=200 --set ndb.zones=3 --set ndb.heartbeat=100ms --duration 4s --seeds 1 --crashes 0 --no-alternatives")
+	study = append(study, "--fault", "at 100ms for 2s cut zone a <-> zone b")
+
+	stdout, stderr, code := call(append(study, "--set", "ndb.mgm-nodes=0")...)
+	require.Equal(t, app.ExitViolation, code, stdout+stderr)
+	require.Contains(t, strings.Join(strings.Fields(stdout+stderr), " "), "a split brain")
+
+	stdout, stderr, code = call(study...)
+	require.Equal(t, app.ExitClean, code, stdout+stderr)
 }

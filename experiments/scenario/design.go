@@ -217,6 +217,8 @@ type Topology struct {
 	Verdicts func() []checkers.Verdict
 	// InheritedVerdicts is like Verdicts, for the design that this one derives from.
 	InheritedVerdicts func() []checkers.Verdict
+	// MeasuredVerdict optionally checks a measured run, which has none of the other checks of the design.
+	MeasuredVerdict func() checkers.Verdict
 }
 
 // The types of Topology.DescribeMessage.

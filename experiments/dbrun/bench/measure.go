@@ -131,6 +131,9 @@ func (m *meter) Report(r *run.Result, _ sim.Why) {
 		m.Rollbacks = stats.Rollbacks
 		m.findLostHints(r.Marks, stats.Local)
 		r.Stats, r.Verdicts = Stats{Stats: stats, Measurement: &m.Measurement}, m.verdicts()
+		if check := m.Topology.MeasuredVerdict; check != nil && !check().Green() {
+			r.Verdicts = slices.Insert(r.Verdicts, 0, check())
+		}
 	}
 }
 

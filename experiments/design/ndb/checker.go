@@ -90,10 +90,12 @@ func (c *checker) report(check int, format string, args ...any) {
 	c.results[check].Fail(format, args...)
 }
 
+const withoutArbitration = " (a split brain), because arbitration is off without a management node, as in MySQL Cluster"
+
 // reportSplit reports that two sets of data nodes act as the cluster.
 func (c *checker) reportSplit(format string, args ...any) {
 	if len(c.cfg.ManagementNodes) == 0 {
-		format += " (a split brain), because arbitration is off without a management node, as in MySQL Cluster"
+		format += withoutArbitration
 	}
 	c.report(checkPartition, format, args...)
 }

@@ -80,6 +80,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	if env.Mode != scenario.Served {
 		o := newObserver(env, &d.cfg)
 		d.cfg.Events, t.Verdicts, d.check = o.events(), o.verdicts, o.check
+		t.MeasuredVerdict = o.split.Verdict
 		if env.Mode == scenario.Measured && d.cfg.Replicas > 1 {
 			t.LaggingCopy = func(wal.LSN) string { return o.lagging } // active nodes have every commit
 		}

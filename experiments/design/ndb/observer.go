@@ -9,6 +9,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/db"
 	"tornpage/engine/ndb"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 )
 
@@ -28,7 +29,9 @@ type observer struct {
 
 	view    ndb.ViewID
 	members ndb.NodeSet
-	lagging string // a node that should have complete replicas, and is not active
+	active  ndb.NodeSet
+	split   *violation.First // replaces the checker in a measured run
+	lagging string           // a node that should have complete replicas, and is not active
 	saved   ndb.Epoch
 	unsaved map[ndb.Epoch]epochCommits
 	isLate  bool // a global checkpoint is overdue
@@ -41,7 +44,7 @@ type epochCommits struct {
 }
 
 func newObserver(env *scenario.Env, cfg *ndb.Config) *observer {
-	o := &observer{env: env, cfg: cfg, unsaved: map[ndb.Epoch]epochCommits{}}
+	o := &observer{env: env, cfg: cfg, unsaved: map[ndb.Epoch]epochCommits{}, split: violation.NewFirst(env, "partition", "view")}
 	if env.Mode == scenario.Checked {
 		o.check = newChecker(env, cfg)
 	}
@@ -66,6 +69,16 @@ func (o *observer) verdicts() (all []checkers.Verdict) {
 		all = append(all, result.Verdict())
 	}
 	return all
+}
+
+// checkSplit reports two halves that both continue. Only a cluster without an arbitrator allows that.
+func (o *observer) checkSplit(view ndb.View) {
+	o.split.Count(1)
+	isRival := o.active != 0 && view.Active&o.active == 0 && view.ID.Generation() == o.view.Generation()
+	if isRival && len(o.cfg.ManagementNodes) == 0 {
+		o.split.Fail("both %v and %v continued as the cluster"+withoutArbitration, o.cfg.NamesOf(o.active), o.cfg.NamesOf(view.Active))
+	}
+	o.active = view.Active
 }
 
 func (o *observer) acknowledged(txn ndb.TxnID, token db.Token, latency time.Duration) {
@@ -133,6 +146,9 @@ func (o *observer) loss() (r checkers.Rollback) {
 }
 
 func (o *observer) activated(view ndb.View, restored ndb.Epoch) {
+	if o.env.Mode == scenario.Measured {
+		o.checkSplit(view)
+	}
 	for id := range (o.members &^ view.Members()).All {
 		o.env.Recorder.Narrative.Acted(o.cfg.DataNodes[id], "got excluded from the cluster: the other data nodes had lost contact with it")
 	}
