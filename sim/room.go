@@ -7,7 +7,7 @@ const (
 	roomAlign = 64 // a line of the processor's cache
 )
 
-// maxRoomBlocks bounds what is kept for later processes, 16 MiB.
+// maxRoomBlocks bounds the blocks of one process, and those that are kept for later processes: 16 MiB.
 const maxRoomBlocks = 64
 
 // rooms has the blocks that no process has at present.
@@ -51,6 +51,10 @@ func (m proc) Room(size int) []byte {
 	}
 	r := &m.room
 	if size > len(r.left) {
+		// Blocks live as long as their process, so one that reopens its storage in a loop would never free any.
+		if len(r.blocks) == maxRoomBlocks {
+			return make([]byte, size)
+		}
 		r.left = m.w.rooms().take()
 		r.blocks = append(r.blocks, r.left)
 	}
@@ -75,8 +79,7 @@ func (m *incarnation) largeRoom(size int) []byte {
 	return b
 }
 
-// BufferedBytes returns the memory that grows if processes send or allocate without end: messages that
-// nobody has read yet, and the small rooms of the running processes. It is the same in each run of a seed.
+// BufferedBytes returns the size of the messages that nobody has read yet. It is the same in each run of a seed.
 func (w *World) BufferedBytes() (bytes int64) {
 	const messageSize = 64
 	for _, m := range w.messages.items {
@@ -84,12 +87,6 @@ func (w *World) BufferedBytes() (bytes int64) {
 	}
 	for _, ref := range w.messages.idle {
 		bytes -= messageSize + int64(len(w.messages.at(ref).buf))
-	}
-
-	for _, p := range w.procs {
-		if p.inc != nil {
-			bytes += int64(len(p.inc.room.blocks)) * roomBlock
-		}
 	}
 	return bytes
 }

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
 	"time"
 
@@ -163,4 +164,23 @@ func TestPausedProcessLosesDatagrams(t *testing.T) {
 	l.must(t, time.Minute)
 	require.InDelta(t, 4<<20/60_000, len(l.said), 1)
 	require.Zero(t, l.BufferedBytes())
+}
+
+func TestProcessKeepsFewRooms(t *testing.T) {
+	const rooms, size = 2000, 128 << 10
+	var live uint64
+	l := start(t, 1, node{"a", "z", func(m host.Machine) {
+		for range rooms {
+			m.Room(size)
+		}
+
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		live = stats.HeapAlloc
+	}})
+
+	l.must(t, time.Second)
+	require.NotZero(t, live)
+	require.Less(t, live, uint64(rooms*size/2))
 }

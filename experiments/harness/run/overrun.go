@@ -11,8 +11,8 @@ import (
 
 // A server that loops can take minutes of real time to reach a limit of simulated time. So a checked
 // run has two limits on its events: one for the whole run, and a far lower one for each stretch of
-// it in which no operation succeeds. A third limit is on the memory of its queues and
-// buffers. An overrun of any of them breaks the check "events".
+// it in which no operation succeeds. A third limit is on the memory of its unread
+// messages. An overrun of any of them breaks the check "events".
 
 // defaultMaxEvents is the limit for a whole run of up to a minute.
 func defaultMaxEvents(ops int) uint64 { return max(20_000_000, uint64(ops)*20_000) }
@@ -75,7 +75,7 @@ func (r *Result) overrunVerdict() checkers.Verdict {
 	v := checkers.Verdict{Check: "events", Result: checkers.Broken}
 	v.What = fmt.Sprintf("the run was stopped at its limit of events, after %s; a process may be looping", format.Count(r.Events))
 	if r.OutOfMemory {
-		v.What = fmt.Sprintf("the run was stopped at its limit of memory, with over %s in unread messages and buffers; a process may send without waiting for replies",
+		v.What = fmt.Sprintf("the run was stopped at its limit of memory, with over %s in unread messages; a process may send without waiting for replies",
 			format.Bytes(maxBufferedBytes))
 	}
 	if r.TooSlow { // its settings may be the cause
