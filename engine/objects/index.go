@@ -59,6 +59,15 @@ func load(m host.Machine, disk host.Disk) (x, long index, last uint64, err error
 		cleaned = true
 		return disk.Remove(name)
 	}
+
+	// A kill may have come before the newer version's name was durable. A power failure could then lose both versions.
+	removeReplaced := func(name string) error {
+		if err := disk.SyncDir(); err != nil {
+			return err
+		}
+		return remove(name)
+	}
+
 	for _, name := range names { // sorted, so by number
 		number, key, ok := parseName(name)
 		into, nameOf := &x, fileName
@@ -74,7 +83,7 @@ func load(m host.Machine, disk host.Disk) (x, long index, last uint64, err error
 		default:
 			last = max(last, number)
 			if old, replaced := into.put(key, number); replaced {
-				err = remove(nameOf(old, key))
+				err = removeReplaced(nameOf(old, key))
 			}
 		}
 		if err != nil {

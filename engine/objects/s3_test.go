@@ -1,6 +1,7 @@
 package objects_test
 
 import (
+	"errors"
 	"math"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/sim"
+	"tornpage/sim/simdisk"
 )
 
 func TestRanges(t *testing.T) {
@@ -117,4 +119,39 @@ func TestS3Latency(t *testing.T) {
 		}
 	})
 	require.Zero(t, w.Marks()["objects.retried"])
+}
+
+// A kill leaves a new version whose name is not durable. The next boot removes the old version, and the power fails just then.
+func TestPowerFailureDuringCleanupKeepsAVersion(t *testing.T) {
+	for seed := range uint64(40) {
+		readErr := errors.New("not read")
+		w := newWorld(t, seed, simdisk.Config{}, func(m host.Machine) {
+			c := objects.NewClient(m, config)
+			if m.Boot() == 1 {
+				require.NoError(t, c.Put("key", []byte("old")))
+				_ = c.Put("key", []byte("new")) // the client dies during it, or it would try again
+			}
+
+			m.Sleep(time.Second)
+			_, readErr = c.Get("key")
+			m.Sleep(time.Hour)
+		})
+		later := func(f func()) func() { return func() { w.At(w.Now()+time.Microsecond, f) } }
+		w.OnMark(sim.MarkIORename, "s3", 2, later(func() {
+			w.Kill("s3")
+			w.Kill("client")
+			w.BootAll()
+		}))
+		w.OnMark("objects.cleaned", "s3", 1, later(func() {
+			w.PowerOff("s3-m")
+			w.PowerOn("s3-m")
+			w.Boot("s3")
+		}))
+
+		w.BootAll()
+		let(t, w, time.Minute)
+		require.Len(t, w.Crashes(), 1)
+		require.NoError(t, readErr, "seed %d", seed)
+		w.Close()
+	}
 }
