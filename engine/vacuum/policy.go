@@ -84,7 +84,7 @@ func (p Policy) Due(c Counters) bool {
 // are due once 50 rows and a tenth of the table have changed (autovacuum_analyze_threshold
 // and _scale_factor).
 func (p Policy) blocksToAnalyze(c Counters, blocks uint32) uint32 {
-	switch threshold := 50 + share(c.Live, 10); {
+	switch threshold := 50 + share(c.Live, WholeTable/10); {
 	case c.Changed > threshold:
 		return blocks
 	case p.SpreadAnalyze:
