@@ -22,6 +22,7 @@ type expr struct {
 	args     []*expr       // of a subquery: the outer columns that it uses
 	slot     int           // of opSlot, opAggregate and opSubquery; of opParam, its number
 	value    row.Value     // of opConst
+	literal  *ast.A_Const  // of a string literal: where it stands, for an error in its text
 	zone     *zone.Zone    // of a string literal: in which it is read as a timestamptz
 	volatile bool          // it may differ between two evaluations for one row
 	anyOf    *arrayOperand // of "= ANY": args[0] is the equality with one element
@@ -216,7 +217,7 @@ func (b *binder) literal(n *ast.A_Const) *expr {
 		return constant(types.Bool, row.NewBool(v.Boolval.Boolval))
 	case *ast.A_Const_Sval:
 		e := constant(types.Unknown, row.NewText(v.Sval.Sval))
-		e.zone = b.zone
+		e.literal, e.zone = n, b.zone
 		return e
 	case *ast.A_Const_Fval:
 		for _, t := range [...]types.Type{types.Int4, types.Int8} {
@@ -259,6 +260,9 @@ func (b *binder) coerce(e *expr, to types.Type) *expr {
 		v, err := castValue(b.names.Catalog, e.zone, e.value, from, to)
 		if b.Check(err) && types.CategoryOf(to) != types.String { // strings share the literal's bytes
 			b.reserve(len(v.B))
+		}
+		if err != nil && e.literal != nil {
+			b.locate(e.literal)
 		}
 		return constant(to, v)
 	case e.op == opParam && from == types.Unknown:
