@@ -107,7 +107,7 @@ func TestUnexplainedExit(t *testing.T) {
 		localdesign.Boot(env, m)
 	}))
 	require.Len(t, broken, 1)
-	require.Contains(t, broken["exits"], "does not expect: out of file descriptors")
+	require.Contains(t, broken["exits"], "no fault explains: out of file descriptors")
 }
 
 func TestReplicaThatNeverCatchesUp(t *testing.T) {

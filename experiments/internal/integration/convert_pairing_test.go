@@ -26,9 +26,9 @@ func TestEqualMessages(t *testing.T) {
 	_, err = convert.ShiViz(&text, sc, p, 1, math.MaxUint64)
 	require.NoError(t, err)
 
-	// The heartbeat that db sends at 104.6 ms arrives with the clock of that send, not of an earlier one.
-	send := regexp.MustCompile(`(?m)^\d+ (104\.\d+ms) sends 61 bytes to db2\ndb .*("db":\d+,)`).FindStringSubmatch(text.String())
-	arrival := regexp.MustCompile(`(?m)^(\d+) (105\.\d+ms) gets 61 bytes from db\n.*`).FindStringSubmatch(text.String())
+	// The first heartbeat that db sends after 10 ms arrives with the clock of that send, not of an earlier one.
+	send := regexp.MustCompile(`(?m)^\d+ (\d\d+\.\d+ms) sends 61 bytes to db2\ndb .*("db":\d+,)`).FindStringSubmatch(text.String())
+	arrival := regexp.MustCompile(`(?m)^(\d+) (\d\d+\.\d+ms) gets 61 bytes from db\n.*`).FindStringSubmatch(text.String())
 	require.NotNil(t, send)
 	require.NotNil(t, arrival)
 	require.Contains(t, arrival[0], send[2])

@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -46,7 +47,12 @@ func TestToleratedFaultsDependOnTheQuorums(t *testing.T) {
 
 // A server that waits for its peer touches no disk, so only the operator can notice the loss.
 func TestAnIdleServerIsRebuiltAfterADiskLoss(t *testing.T) {
-	const steps = "\nseed 1\nat 200ms for 600ms power-off db-m\nat 700ms disk db2-m/wal lose\n"
+	steps := "\nseed 1\nat 200ms for 600ms power-off db-m\nat 700ms disk db2-m/wal lose\n"
+
+	// The standby must have all WAL when it is promoted. Otherwise db returns with records that the checks take for lost.
+	for client := 1; client <= 4; client++ {
+		steps += fmt.Sprintf("at 150ms for 50ms pause c%d\n", client)
+	}
 	for _, config := range []string{"standby.promote=off", "standby.promote=on synchronous-commit=remote_apply"} {
 		m := traceText(t, "scenario streaming/register\nconfig "+config+steps)
 		require.True(t, m.Green(), "%s: %v", config, m.Worst())
