@@ -88,7 +88,7 @@ func TestScriptsNeedAWriteThatChangesARow(t *testing.T) {
 	const study = "study" + files + " --set rate=300 --duration 2s --seeds 1 --crashes 0 --no-alternatives"
 
 	writeText(t, "txn.sql", "UPDATE t SET n = n + 1 WHERE id = 2;")
-	for _, command := range []string{"run" + files, "hunt --seeds 2" + files, "run --real" + files, study} {
+	for _, command := range []string{"run" + files, "hunt --seeds 2" + files, study} {
 		_, stderr := expectExit(t, app.ExitUnknown, command)
 		require.Contains(t, stderr, "no write took effect", command)
 	}

@@ -101,6 +101,7 @@ func (x *Run) wrap(m host.Machine, st engine.Storage) engine.Storage {
 }
 
 func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine, st engine.Storage) {
+	x.NoteWriter(m.Name())
 	x.Observer.EngineOpened(w, eng)
 	x.watchLeaks(m.Name(), eng.InUse)
 	if s, ok := st.(*drainingStorage); ok {

@@ -23,7 +23,13 @@ type Handover struct {
 // server with peers in its role, during which a write began and was acknowledged.
 func (r *Record) Failovers() (all []Handover) {
 	if r.FirstWriter != "" {
-		return r.ChangesOfWriter(r.History)
+		writers := r.writerBoots()
+		for i, next := range writers[1:] {
+			if old := writers[i]; old.Host != next.Host {
+				all = append(all, Handover{From: old.Host, To: next.Host, Event: next.OpenedAt, oldOpenedAt: old.OpenedAt})
+			}
+		}
+		return all
 	}
 
 	commits := r.Commits()
@@ -40,17 +46,6 @@ func (r *Record) Failovers() (all []Handover) {
 
 		if first := slices.IndexFunc(commits, during); first >= 0 && slices.ContainsFunc(r.Roles, hasPeers) {
 			all = append(all, Handover{From: o.Process, Event: commits[first].Return, outage: span{o.from, commits[first].End}})
-		}
-	}
-	return all
-}
-
-// ChangesOfWriter returns the handovers of a system that has a FirstWriter.
-func (s System) ChangesOfWriter(h *checkers.History) (all []Handover) {
-	writers := s.writerBoots(h)
-	for i, next := range writers[1:] {
-		if old := writers[i]; old.Host != next.Host {
-			all = append(all, Handover{From: old.Host, To: next.Host, Event: next.OpenedAt, oldOpenedAt: old.OpenedAt})
 		}
 	}
 	return all
@@ -80,8 +75,8 @@ func (d *detector) findFailovers() *failovers {
 
 // writerBoots returns the boots that opened as the writer, in order. An entry for FirstWriter
 // precedes them, because that server has the role even if it fails before it opens.
-func (s System) writerBoots(h *checkers.History) []checkers.Boot {
-	boots := append([]checkers.Boot{{Host: s.FirstWriter}}, h.Boots...)
+func (r *Record) writerBoots() []checkers.Boot {
+	boots := append([]checkers.Boot{{Host: r.FirstWriter}}, r.History.Boots...)
 	boots = slices.DeleteFunc(boots, func(b checkers.Boot) bool { return b.Follower })
 	slices.SortStableFunc(boots, func(a, b checkers.Boot) int { return cmp.Compare(a.OpenedAt, b.OpenedAt) })
 	return boots

@@ -67,7 +67,7 @@ func (d *detector) unreportedLosses() (all checkers.Rollbacks) {
 		return nil
 	}
 
-	writers := d.writerBoots(d.History)
+	writers := d.writerBoots()
 	for i, boot := range writers[1:] {
 		// Later commits reuse the LSNs of lost ones, so each write counts only at the first recovery that lacks it.
 		before := len(surviving)

@@ -81,7 +81,7 @@ func (d *facts) serversOf(f *flow, s span) (servers []string) {
 
 	// A client that cannot connect sends no request, and a proxy passes requests on.
 	if !f.onReplica && d.FirstWriter != "" {
-		writers := d.writerBoots(d.History)
+		writers := d.writerBoots()
 		for i, b := range writers {
 			isReplaced := i+1 < len(writers) && d.Log.TimeOf(writers[i+1].OpenedAt) <= s.from
 			if !isReplaced && d.Log.TimeOf(b.OpenedAt) <= s.to {

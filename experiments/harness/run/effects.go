@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +31,8 @@ type effectCounter struct {
 	clients []narrative.Clients // by step: what they were doing when it began
 	latest  *StepEffect         // of the step that started last
 	open    map[int]uint64      // by step that is still counting: its counters at the start
+
+	switchovers []int // the steps that have asked a running instance to take over
 }
 
 // Inject schedules the steps of p and counts their effects.
@@ -70,8 +73,11 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot, faults.Switchover, faults.Heal:
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Boot, faults.Heal:
 		e.Hits = 1
+	}
+	if a, isSwitchover := action.(faults.Switchover); isSwitchover && c.world.Up(a.Host) {
+		c.switchovers = append(c.switchovers, step)
 	}
 	if c.changesNothing(action) {
 		e.Hits = 0
@@ -119,8 +125,6 @@ func (c *effectCounter) changesNothing(action faults.Action) bool {
 			}
 		}
 		return true // no link has a fault
-	case faults.Switchover:
-		return !c.world.Up(a.Host)
 	case faults.Kill: // it delays the restart of a process that has exited
 		return !c.world.Up(a.Host) && c.world.LastExit(a.Host) == nil
 	case faults.PowerOff:
@@ -143,19 +147,17 @@ func (c *effectCounter) stopCounting(step int) {
 	}
 }
 
-// discountFailedSwitchovers takes the hit from each switchover whose instance did not become the writer before the final crash.
-func (x *Run) discountFailedSwitchovers() {
-	handovers := x.System.Narrative.ChangesOfWriter(&x.Recorder.History)
-	for i, step := range x.effects.steps {
-		action, isSwitchover := step.Action.(faults.Switchover)
-		effect := &x.effects.effects[i]
-		followsStep := func(h narrative.Handover) bool {
-			event := uint64(h.Event)
-			return h.To == action.Host && event >= effect.Event && (x.finalEvent == 0 || event <= x.finalEvent)
-		}
+// NoteWriter records that a server has opened as the writer. If it takes over before the final crash, each switchover to it has a hit.
+func (x *Run) NoteWriter(server string) {
+	takesOver := server != cmp.Or(x.writer, x.System.Leader) && x.finalEvent == 0
+	x.writer = server
+	if !takesOver || x.effects == nil {
+		return
+	}
 
-		if isSwitchover && !slices.ContainsFunc(handovers, followsStep) {
-			effect.Hits = 0
+	for _, step := range x.effects.switchovers {
+		if x.effects.steps[step].Action == (faults.Switchover{Host: server}) {
+			x.effects.effects[step].Hits = 1
 		}
 	}
 }

@@ -74,7 +74,6 @@ func (r *Result) Green() bool {
 // result runs the checks.
 func (x *Run) result(why sim.Why) *Result {
 	NameBoots(&x.Recorder.History)
-	x.discountFailedSwitchovers()
 	r := &Result{
 		Plan: x.Plan, Why: why, Failure: x.World.Failure(), History: &x.Recorder.History,
 		Hash: x.World.Hash(), Events: x.World.Event(), Virtual: x.World.Now(),

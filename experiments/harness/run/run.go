@@ -60,6 +60,7 @@ type Run struct {
 	forkedAt uint64 // the last event before the fork; 0: none has happened
 
 	exitsBeforeQuiet int               // exits in the history when the faults had ended, or at the final crash
+	writer           string            // the server that last opened as the writer
 	finalEvent       uint64            // the last event before the final crash
 	marksBeforeLoad  map[string]uint64 // with Options.RoundMark
 	rounds           uint64
