@@ -110,8 +110,7 @@ func (d *driver) serve(m host.Machine, backend db.Backend) {
 		if d.env.Restores || d.env.ExcuseLoss != nil || tables.MayLoseCommits(d.env) {
 			backend = lsnRecorder{backend, commitsTable, d.commitLSN}
 		}
-		pgwire.Serve(m, pgwire.Port, backend, pgwire.Config{SharedCatalog: d.env.Endpoints.SharedCatalog, AsyncCommit: d.env.Settings.AsyncCommit,
-			CommitLevel: string(d.env.CommitLevel())})
+		pgwire.Serve(m, pgwire.Port, backend, pgwire.Config{SharedCatalog: d.env.Endpoints.SharedCatalog, AsyncCommit: d.env.Settings.AsyncCommit})
 		return
 	}
 }
