@@ -50,7 +50,8 @@ func commits(journalMode, synchronous string, durable bool) crashtest.Test {
 		return use(db)
 	}
 	return crashtest.Test{
-		MaxImages: 300,
+		AtomicOnly: !durable,
+		MaxImages:  300,
 		Setup: func(fsys *crashtest.FS) error {
 			return connected(fsys, func(db *database) error { return db.conn.Exec(schema) })
 		},
