@@ -30,6 +30,10 @@ const (
 
 // neverDrawn gives the reason for each setting that hunts leave at its default, and for each value that they leave out.
 var neverDrawn = map[string]string{
+	"vacuum.percent":        "vacuum.numbers draws both of its defaults",
+	"vacuum.insert-percent": "vacuum.numbers draws both of its defaults",
+	"vacuum.miss-cost":      "it only scales the budget, which vacuum.limit draws",
+
 	"measure": selectsMode, "soak": selectsMode,
 	"kill.torn-writes":     "off is safer than Linux, so only the plans that need atomic pages have it",
 	"horizon":              "generated plans end their faults with a quiet step",
