@@ -20,6 +20,8 @@ type journalModel struct {
 	current map[lake.TimelineID]*syncedCopy
 	replied config.SafekeeperState // in its last reply
 	now     func() time.Duration
+
+	newestFile string // with a synced write; the names sort by position
 }
 
 // syncedCopy has the highest values that the journal has held for a copy of a timeline.
@@ -38,16 +40,27 @@ func (c *checker) watchJournal(m host.Machine) host.Machine {
 	node := m.Name()
 	if c.journals[node] == nil {
 		j := &journalModel{copies: map[uint64]*syncedCopy{}, current: map[lake.TimelineID]*syncedCopy{}, now: c.env.Recorder.Now}
-		j.disk = watch.Disk{Writing: j.writing, Replaced: func() { clear(j.current) }, Removing: func(f *watch.File) { c.checkTrim(node, f) }}
+		j.disk = watch.Disk{Writing: j.writing, Replaced: j.replaced, Removing: func(f *watch.File) { c.checkTrim(node, f) }}
 		c.journals[node] = j
 	}
 	return c.journals[node].disk.Attach(c.env, m, dataDisk)
 }
 
-func (j *journalModel) writing(f *watch.File, b []byte, _ int64) (durable func()) {
+func (j *journalModel) replaced() {
+	clear(j.current)
+	j.newestFile = ""
+}
+
+func (j *journalModel) writing(f *watch.File, b []byte, offset int64) (durable func()) {
 	var records []lake.JournalRecord
 	hotlog.EachBody(b, func(body []byte) { records = append(records, lake.DecodeJournal(body)) })
 	return func() {
+		// Recovery writes a damaged file again. If later files exist, its old resets and deletions must not follow their records.
+		if offset == 0 && f.Name < j.newestFile {
+			return
+		}
+
+		j.newestFile = max(j.newestFile, f.Name)
 		for _, r := range records {
 			j.apply(r, f)
 		}
