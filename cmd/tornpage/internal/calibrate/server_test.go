@@ -151,5 +151,5 @@ func testPooler(t *testing.T, direct string) {
 	var own, next string
 	require.NoError(t, s.query(t.Context(), settings, &own))
 	require.NoError(t, s.exec(t.Context(), settings, &next))
-	require.Equal(t, []string{"on 10s", "off 0"}, []string{own, next})
+	require.Equal(t, []string{"on 10s", "off 5min"}, []string{own, next})
 }
