@@ -27,8 +27,11 @@ func (x *checkedRun) findTimeout(matches func(time.Duration) bool) string {
 	return ""
 }
 
+// isTooShort reports whether replies can miss a timeout again and again. On a slow network, the jitter alone takes several round trips.
 func (x *checkedRun) isTooShort(timeout time.Duration) bool {
-	return timeout <= x.Env.Hardware.RoundTrip()
+	const jitterRoundTrips = 5
+	hardware := x.Env.Hardware
+	return timeout <= hardware.RoundTrip() || hardware.TimeoutFactor() > 1 && timeout <= jitterRoundTrips*hardware.RoundTrip()
 }
 
 func (x *checkedRun) isTooLong(timeout time.Duration) bool {
