@@ -28,6 +28,9 @@ type endpoint struct {
 	held    []uint32
 	since   int64 // when the first of held could not be sent
 
+	queuedBytes int          // sent from this end, and neither read nor discarded yet
+	draining    fifo[parked] // tasks in Drain
+
 	accepted bool  // this end did not dial
 	request  uint8 // type of the last message received
 
@@ -37,6 +40,13 @@ type endpoint struct {
 }
 
 var _ host.Conn = (*endpoint)(nil)
+
+// Drain waits while a connection has queued more than maxQueuedBytes, and Send breaks the connection beyond
+// maxUnreadBytes. A real host holds as much: 64 MiB that it is writing, and 64 MiB behind them.
+const (
+	maxUnreadBytes = 128 << 20
+	headerBytes    = 40 // of IP and TCP, so that empty messages fill the queue too
+)
 
 func (e *endpoint) Peer() host.Addr { return e.peer.p.addr }
 
@@ -100,6 +110,12 @@ func (e *endpoint) Send(b []byte) {
 	if e.dead || e.err != nil {
 		return
 	}
+	if e.queuedBytes+headerBytes+len(b) > maxUnreadBytes {
+		e.inc.logf("the connection to %s breaks: %d MiB of messages are unread", e.peer.p.name, maxUnreadBytes>>20)
+		e.w.log.Add(e.w.now, trace.Break, e.inc.who(), uint64(e.peer.p.addr), uint64(e.port), 0)
+		e.shutDown(msgHangUp, host.ErrBroken)
+		return
+	}
 	if e.w.protocol != nil {
 		typ := messageType(b)
 		reply := e.accepted && typ == 0 && len(b) > 0
@@ -113,7 +129,33 @@ func (e *endpoint) Send(b []byte) {
 	}
 	d := trace.Bytes(uint64(e.port), b)
 	e.w.log.Add(e.w.now, trace.Send, e.inc.who(), uint64(e.peer.p.addr), uint64(len(b)), d)
+	e.queuedBytes += headerBytes + len(b)
 	e.push(msgData, d, b)
+}
+
+// Drain implements host.Drainer.
+func (e *endpoint) Drain() error {
+	g := e.inc.group
+	g.Alive()
+	for e.err == nil && e.queuedBytes > maxQueuedBytes {
+		// The queue may drain while the task pays, and nothing would wake the task then.
+		if g.PayDebt() {
+			continue
+		}
+
+		t := g.Running()
+		e.draining.push(parked{t, t.Gen()})
+		g.Park(host.WaitClient)
+	}
+	return nil
+}
+
+// dequeue notes that a message from this end was read or discarded. The sender learns that without delay.
+func (e *endpoint) dequeue(size int) {
+	e.queuedBytes -= headerBytes + size
+	if e.queuedBytes <= maxQueuedBytes {
+		e.w.wakeLater(&e.draining)
+	}
 }
 
 // Recv implements host.Conn.
@@ -165,16 +207,25 @@ func (e *endpoint) tellEnd() {
 // Close implements host.Conn.
 func (e *endpoint) Close() {
 	e.inc.group.Alive()
-	if e.dead {
-		return
+	if !e.dead {
+		e.shutDown(msgClosed, host.ErrClosed)
 	}
-	e.goodbye(msgClosed)
-	e.err = host.ErrClosed
-	e.dropInbox()
+}
+
+// shutDown ends the connection from within a call of its process. It runs no handler in place.
+func (e *endpoint) shutDown(kind uint8, err error) {
+	e.goodbye(kind)
+	e.err = err
 	if e.onRecv != nil {
 		proc{e.inc}.After(0, e.tellEnd)
 	}
+	e.wakeAll()
+}
+
+// wakeAll wakes the tasks that wait to receive or to send.
+func (e *endpoint) wakeAll() {
 	e.w.wakeLater(&e.waiters)
+	e.w.wakeLater(&e.draining)
 }
 
 // hangUp is what the operating system does for a process that died.
@@ -186,6 +237,7 @@ func (e *endpoint) goodbye(kind uint8) {
 		e.push(kind, 0, nil)
 	}
 	e.dead = true
+	e.dropInbox()
 }
 
 // vanish is the loss of power: nothing is said, and the peer finds out later.
@@ -203,6 +255,7 @@ func (e *endpoint) dropSilently() {
 		e.w.release(ref)
 	}
 	e.held = nil
+	e.dropInbox()
 }
 
 // forget removes the endpoint from its process's list.
@@ -244,7 +297,7 @@ func (e *endpoint) broke(err error) {
 		e.tellEnd()
 		e.inc.leave()
 	}
-	e.w.wakeLater(&e.waiters)
+	e.wakeAll()
 }
 
 // wakeLater makes all that wait ready.

@@ -259,6 +259,10 @@ const maxReusedMessage = 64 << 10
 
 func (w *World) release(ref uint32) {
 	m := w.messages.at(ref)
+	if m.kind == msgData {
+		m.ep.peer.dequeue(len(m.buf))
+	}
+
 	m.ep = nil
 	if cap(m.buf) > maxReusedMessage {
 		m.buf = nil

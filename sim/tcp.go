@@ -39,6 +39,5 @@ func (e *endpoint) Abandon() {
 	e.inc.group.Alive()
 	e.dropSilently()
 	e.err = host.ErrClosed
-	e.dropInbox()
-	e.w.wakeLater(&e.waiters)
+	e.wakeAll()
 }

@@ -94,6 +94,7 @@ func Answer(m Machine, port Port, handle func(request []byte) []byte) {
 					return
 				}
 				conn.Send(handle(request))
+				_ = Drain(conn) // the next Recv reports a break
 			}
 		})
 	})

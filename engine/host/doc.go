@@ -54,6 +54,7 @@
 // # Design decisions
 //
 //   - Recv copies into the caller's buffer. Handing out the message would need a pool and a release call.
+//   - Conn.Send never waits for room, because handlers send, and tasks send from buffers that they share. Drain waits.
 //   - A disk is one flat directory, so one directory sync makes every create, rename and remove durable.
 //   - A port is one byte, so that it indexes an array instead of a map.
 //

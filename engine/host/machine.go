@@ -99,6 +99,8 @@ type Conn interface {
 	// Send queues b, of at most MaxMessage bytes, for the peer. It never
 	// switches; b stays the caller's.
 	// After a break it does nothing: Recv tells of it.
+	// The queue is bounded: the connection may break once 64 MiB are unread.
+	// A task that sends without waiting for replies therefore calls Drain.
 	Send(b []byte)
 	// Recv blocks for the next message, which it appends to b[:0]. After the
 	// last message before a break it gives ErrBroken, or ErrClosed after Close
@@ -110,6 +112,21 @@ type Conn interface {
 	// Close breaks the connection in both directions. What was sent before may
 	// still arrive.
 	Close()
+}
+
+// Drainer is a Conn whose sender can wait for a peer that is slow to read.
+type Drainer interface {
+	// Drain blocks while more than a socket buffer of output is queued, or until the connection ends.
+	// It does not switch otherwise. An error means that the peer is gone, but only Recv must report that.
+	Drain() error
+}
+
+// Drain calls that method of c if c is a Drainer, or embeds a Conn that is. A handler must not call it.
+func Drain(c Conn) error {
+	if drainer, ok := embedded.As[Drainer](c); ok {
+		return drainer.Drain()
+	}
+	return nil
 }
 
 // Disk is a directory of files without subdirectories. Names are at risk of a

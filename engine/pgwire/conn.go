@@ -293,14 +293,7 @@ func (c *Conn) sendStartup(msg *pgproto3.StartupMessage) {
 // Write buffers messages that are already encoded.
 func (c *Conn) Write(encoded []byte) { c.out = append(c.out, encoded...) }
 
-// flowControlled is a connection to a peer that may be slow to read, like the
-// connections of oshost.
-type flowControlled interface {
-	// Drain blocks while much output is queued, and fails if the peer is gone.
-	Drain() error
-}
-
-// Flush sends the buffered messages. On a real socket it blocks while the peer is
+// Flush sends the buffered messages. It blocks while the peer is
 // far behind, so a handler must not call it.
 func (c *Conn) Flush() {
 	for chunk := range slices.Chunk(c.out, chunkSize) {
@@ -308,9 +301,7 @@ func (c *Conn) Flush() {
 		c.conn.Send(chunk)
 	}
 	c.out = emptied(c.out)
-	if stream, ok := c.conn.(flowControlled); ok {
-		if err := stream.Drain(); err != nil {
-			c.err = cmp.Or(c.err, err)
-		}
+	if err := host.Drain(c.conn); err != nil {
+		c.err = cmp.Or(c.err, err)
 	}
 }

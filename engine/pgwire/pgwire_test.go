@@ -390,3 +390,31 @@ func TestEarlyCancelEndsTheStandbyWait(t *testing.T) {
 		})
 	}
 }
+
+func TestFlushWaitsForASlowReader(t *testing.T) {
+	simulate(t, func(m host.Machine, _ *Server) {
+		const port, flushes, size = 9, 10, 1_000_000
+		var reader host.Conn
+		m.Listen(port, func(c host.Conn) { reader = c })
+		raw, err := m.Dial(m.Lookup(m.Name()), port)
+		require.NoError(t, err)
+
+		flushed := 0
+		m.Go("writer", func() {
+			conn := NewConn(m, struct{ host.Conn }{raw}) // a wrapper must not hide Drain
+			for ; flushed < flushes; flushed++ {
+				conn.Write(make([]byte, size))
+				conn.Flush()
+			}
+		})
+		m.Sleep(time.Second)
+		require.Equal(t, 4, flushed)
+
+		for unread := flushes * size; unread > 0; {
+			chunk, err := reader.Recv(nil)
+			require.NoError(t, err)
+			unread -= len(chunk)
+		}
+		require.Equal(t, flushes, flushed)
+	})
+}

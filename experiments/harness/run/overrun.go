@@ -17,7 +17,8 @@ import (
 // defaultMaxEvents is the limit for a whole run of up to a minute.
 func defaultMaxEvents(ops int) uint64 { return max(20_000_000, uint64(ops)*20_000) }
 
-// maxBufferedBytes is the limit of sim.World.BufferedBytes.
+// maxBufferedBytes is the limit of sim.World.BufferedBytes. The simulator bounds each queue,
+// but not their number: a process may dial a new connection for every message that is never read.
 const maxBufferedBytes = 256 << 20
 
 // overrunWatch stops a run that buffers too much, or spends too many events without a successful operation or a step of its audit.

@@ -57,6 +57,22 @@ func TestFloodingServerOverrunsItsMemory(t *testing.T) {
 	require.Less(t, m.Events, uint64(110_000))
 }
 
+// Each connection's queue is bounded, but the number of connections is not.
+func TestRediallingServerOverrunsItsMemory(t *testing.T) {
+	m := onRestart(t, func(m host.Machine) {
+		const unreadPort = 99
+		m.Listen(unreadPort, func(host.Conn) {})
+		for message := make([]byte, 64<<10); ; {
+			if conn, err := m.Dial(m.Lookup(m.Name()), unreadPort); err == nil {
+				conn.Send(message)
+			}
+		}
+	})
+
+	require.Equal(t, checkers.Broken, m.Worst().Result)
+	require.Contains(t, m.Worst().What, "limit of memory")
+}
+
 // An earlier fault explains no exit of a design that declares none.
 func TestUndeclaredExitIsNotExcused(t *testing.T) {
 	m := onRestart(t, func(m host.Machine) { m.Exit(errors.New("out of ideas")) })
