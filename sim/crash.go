@@ -103,9 +103,6 @@ func (m *incarnation) die() {
 func (w *World) reap() {
 	for _, m := range w.doomed {
 		m.group.Reap()
-		if m.room.large != nil {
-			m.p.spareRoom = m.room.large
-		}
 		w.rooms().give(&m.room)
 	}
 	w.doomed = w.doomed[:0]

@@ -1,7 +1,6 @@
 package sim
 
-// Rooms come from blocks, so that most boots need one. A process's largest room
-// beyond that, its buffer pool, passes to its next boot, so that restarts need no more memory.
+// Rooms come from blocks, so that most boots need one.
 const (
 	roomBlock = 256 << 10
 	roomAlign = 64 // a line of the processor's cache
@@ -17,7 +16,6 @@ type rooms struct{ free [][]byte }
 type room struct {
 	blocks [][]byte
 	left   []byte // of the last block
-	large  []byte // the largest room that is no part of a block
 }
 
 func (r *rooms) take() []byte {
@@ -47,7 +45,7 @@ func (w *World) rooms() *rooms {
 func (m proc) Room(size int) []byte {
 	m.group.Alive()
 	if size > roomBlock {
-		return m.largeRoom(size)
+		return make([]byte, size)
 	}
 	r := &m.room
 	if size > len(r.left) {
@@ -61,21 +59,6 @@ func (m proc) Room(size int) []byte {
 	b := r.left[:size:size]
 	r.left = r.left[min(len(r.left), (size+roomAlign-1)&^(roomAlign-1)):]
 	clear(b)
-	return b
-}
-
-func (m *incarnation) largeRoom(size int) []byte {
-	b := m.p.spareRoom
-	if len(b) == size {
-		clear(b)
-		m.p.spareRoom = nil
-	} else {
-		b = make([]byte, size)
-	}
-
-	if size >= len(m.room.large) {
-		m.room.large = b
-	}
 	return b
 }
 

@@ -140,7 +140,6 @@ type process struct {
 	traffic  []count     // by address, without lately; nil: it spoke to one at most
 	held     []held      // named memory of its machine
 
-	spareRoom []byte // the large room of an earlier boot
 }
 
 type call struct {
@@ -363,9 +362,6 @@ func (w *World) Close() {
 	}
 	w.reap()
 	w.loop.Close()
-	for _, p := range w.procs {
-		p.spareRoom = nil
-	}
 	for _, m := range w.machines {
 		for _, d := range m.disks {
 			if w.cfg.Reuse != nil {

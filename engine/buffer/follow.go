@@ -41,8 +41,8 @@ func (p *Pool) Fill(next func() (page.ID, *page.Page)) {
 		if content == nil {
 			return
 		}
-		*f.page = *content
 		p.take(f, id)
+		*f.page = *content
 		f.whole()
 	}
 }

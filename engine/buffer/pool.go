@@ -60,6 +60,7 @@ type Pool struct {
 	m        host.Machine
 	store    Store
 	frames   []Frame
+	unused   []byte // memory for the pages of frames that were never used
 	index    frameIndex
 	hand     int        // the frame that the sweep looks at next
 	passed   uint64     // frames that it has looked at
@@ -134,19 +135,29 @@ func New(m host.Machine, cfg Config) *Pool {
 	if cfg.Lasting != "" {
 		p.lay(cfg.Lasting)
 	}
-	if !p.Lasts() {
-		pages := m.Room(cfg.Frames * page.Size)
-		for i := range p.frames {
-			p.frames[i].page = (*page.Page)(pages[i*page.Size:])
-		}
-	}
 	for i := range p.frames {
-		f := &p.frames[i]
-		f.slot = int32(i)
-		f.latch = host.MakeLatch(m, host.WaitBufferContent)
-		f.io = m.NewCond(host.WaitBufferIO)
+		p.frames[i].slot = int32(i)
 	}
 	return p
+}
+
+// pagesPerRoom is how many pages the pool allocates at a time.
+const pagesPerRoom = 32
+
+// allocate gives a frame its memory, at the frame's first use. An engine that
+// restarts again and again would otherwise allocate and clear a whole pool each time.
+func (p *Pool) allocate(f *Frame) {
+	f.latch = host.MakeLatch(p.m, host.WaitBufferContent)
+	f.io = p.m.NewCond(host.WaitBufferIO)
+	if p.Lasts() {
+		return
+	}
+
+	if len(p.unused) == 0 {
+		p.unused = p.m.Room(min(pagesPerRoom, len(p.frames)) * page.Size)
+	}
+	f.page = (*page.Page)(p.unused)
+	p.unused = p.unused[page.Size:]
 }
 
 // Attach gives the pool its store, before the first Pin. changedBy bounds the
@@ -274,6 +285,10 @@ func (p *Pool) read(f *Frame, id page.ID) (*Frame, error) {
 
 // take makes f, which is unmapped and pinned, the frame of page id.
 func (p *Pool) take(f *Frame, id page.ID) {
+	if f.io == nil {
+		p.allocate(f)
+	}
+
 	f.id, f.usage, f.err, f.failed, f.memo = id, 1, nil, false, Memo{}
 	f.empty()
 	f.mapped = true
