@@ -54,7 +54,7 @@ func newProtocolChecker(env *scenario.Env, s *settings) *protocolChecker {
 		c.backup = newBackupChecker(violation.NewFirst(env, "backup", "object change"), c.volume, nil)
 	}
 	if cfg.Rebuild > 0 {
-		c.register = &registerModel{owners: map[uint64]uint64{}, takeovers: map[uint64]*checkedWriter{}, answered: map[string]int{}}
+		c.register = &registerModel{owners: map[uint64]uint64{}, takeovers: map[uint64]*takeover{}, answered: map[string]int{}}
 	}
 	return c
 }
@@ -133,6 +133,7 @@ func (c *protocolChecker) watchWriter(m host.Machine, writer *quorum.Writer, cfg
 
 	c.lookUpNodes(m)
 	w, synced := &checkedWriter{Machine: m, checker: c, storagePort: c.port(), writer: writer}, cfg.Synced
+	w.takeover = &takeover{checker: c, writer: m.Name()}
 	cfg.Synced = func(vdl wal.LSN) {
 		c.volume.confirm(m.Name(), w.history, vdl)
 		synced(vdl)
@@ -149,7 +150,7 @@ type checkedWriter struct {
 	epoch       uint64        // that groups belong to
 	groups      []*groupModel // by number
 	history     []wire.Span   // that it installs
-	takeover    takeover
+	takeover    *takeover     // outlives the writer in registerModel, so it must not refer to the writer's memory
 	in, out     wire.Message
 	lastAppend  []byte // it goes to several nodes, and is checked once
 }

@@ -12,11 +12,11 @@ import (
 
 // registerModel is the volume's register as the requests to its object store show it.
 type registerModel struct {
-	owners     map[uint64]uint64         // by epoch: for whom the store has confirmed a reservation
-	reserved   uint64                    // the highest of those epochs
-	takeovers  map[uint64]*checkedWriter // by epoch
-	answered   map[string]int            // by process: how many of its requests
-	publishers []uint64                  // the epochs of monitors whose publication may have taken effect
+	owners     map[uint64]uint64    // by epoch: for whom the store has confirmed a reservation
+	reserved   uint64               // the highest of those epochs
+	takeovers  map[uint64]*takeover // by epoch
+	answered   map[string]int       // by process: how many of its requests
+	publishers []uint64             // the epochs of monitors whose publication may have taken effect
 }
 
 // watchRegister returns the machine of the metadata store, with checks of the writes to the register.
@@ -109,7 +109,7 @@ func (w *checkedWriter) checkReserved(epoch, owner uint64) {
 	if r.owners[epoch] != owner {
 		w.checker.Fail("%s began a takeover in epoch %d, which it had not reserved in the register", w.Name(), epoch)
 	}
-	r.takeovers[epoch] = w
+	r.takeovers[epoch] = w.takeover
 }
 
 // publicationsBefore counts the publications that the writer of an epoch may know. r may be nil.

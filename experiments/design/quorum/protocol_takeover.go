@@ -11,6 +11,8 @@ import (
 
 // takeover is what the storage nodes have answered to one writer in one epoch.
 type takeover struct {
+	checker      *protocolChecker
+	writer       string
 	epoch, owner uint64
 	answers      []nodeAnswer             // by node
 	fenced       map[uint32]*member.Group // by group: the members with which the writer first sent its history
@@ -30,7 +32,7 @@ func (t *takeover) begin(m *wire.Message, nodes int) {
 	if m.Epoch == t.epoch && m.Owner == t.owner {
 		return
 	}
-	*t = takeover{epoch: m.Epoch, owner: m.Owner, fenced: map[uint32]*member.Group{}}
+	*t = takeover{checker: t.checker, writer: t.writer, epoch: m.Epoch, owner: m.Owner, fenced: map[uint32]*member.Group{}}
 	for range nodes {
 		t.answers = append(t.answers, nodeAnswer{votes: map[uint32]bool{}, fetched: map[uint32]bool{}})
 	}
@@ -56,7 +58,7 @@ func (t *takeover) record(from member.Node, m *wire.Message) {
 
 // checkInstall verifies the history and membership that a writer sends to a node.
 func (w *checkedWriter) checkInstall(to member.Node, m *wire.Message) {
-	c, t := w.checker, &w.takeover
+	c, t := w.checker, w.takeover
 	members, _, err := member.Decode(m.Config)
 	if err != nil || lastEpoch(m.History) != m.Epoch || m.Epoch != t.epoch { // rule V7
 		c.Fail("%s sent the history of epoch %d as that of epoch %d, after taking over epoch %d", w.Name(), lastEpoch(m.History), m.Epoch, t.epoch)
@@ -78,42 +80,42 @@ func (w *checkedWriter) checkInstall(to member.Node, m *wire.Message) {
 	if m.Status == wire.OK && !t.answers[to].promised() { // rule V8
 		c.Fail("%s claims to have read the WAL of %s, which has not answered its takeover", w.Name(), c.nodes[to].name)
 	}
-	w.checkTakeover(m.Group, &members)
+	t.checkTakeover(m.Group, &members)
 }
 
 // checkTakeover checks the voters of a group when the writer first acts on it, and returns the members at that time.
-func (w *checkedWriter) checkTakeover(group uint32, members *member.Group) *member.Group {
-	if w.takeover.fenced[group] == nil {
-		w.takeover.fenced[group] = members
-		w.checkVoters(group, members)
+func (t *takeover) checkTakeover(group uint32, members *member.Group) *member.Group {
+	if t.fenced[group] == nil {
+		t.fenced[group] = members
+		t.checkVoters(group, members)
 	}
-	return w.takeover.fenced[group]
+	return t.fenced[group]
 }
 
 // checkVoters verifies that a writer chose its history after reading a read quorum (rule V5).
 // A node that has acknowledged WAL of the group, other than to later writers, counts only with a
 // segment that votes (G4 and G5). The writer must also have found the newest membership (Q7).
-func (w *checkedWriter) checkVoters(group uint32, members *member.Group) {
-	c, answers := w.checker, w.takeover.answers
+func (t *takeover) checkVoters(group uint32, members *member.Group) {
+	c, answers := t.checker, t.answers
 	var voters []string
 	votes := func(n member.Node) bool {
 		a, first := &answers[n], c.nodes[n].segment(group).firstAckEpoch
-		ok := a.promised() && (first == 0 || first > w.takeover.epoch || a.votes[group] && (a.fetched[group] || a.longSent))
+		ok := a.promised() && (first == 0 || first > t.epoch || a.votes[group] && (a.fetched[group] || a.longSent))
 		if ok {
 			voters = append(voters, c.nodes[n].name)
 		}
 		return ok
 	}
 	if !c.quorums.isRead(members.Sets[0], votes) {
-		c.Fail("%s took over group %d without a read quorum: only %v have promised, may vote and have sent their WAL", w.Name(), group, voters)
+		c.Fail("%s took over group %d without a read quorum: only %v have promised, may vote and have sent their WAL", t.writer, group, voters)
 	}
 	for _, set := range members.Sets {
 		if !c.quorums.isRead(set, func(n member.Node) bool { return answers[n].promised() }) {
-			c.Fail("%s took over group %d without promises from a read quorum of each set of membership %d", w.Name(), group, members.Epoch)
+			c.Fail("%s took over group %d without promises from a read quorum of each set of membership %d", t.writer, group, members.Epoch)
 		}
 	}
-	if g := c.volume.group(group); members.Epoch < g.membership && w.takeover.epoch > max(lastEpoch(c.volume.history), g.adoptedIn) {
-		c.Fail("%s took over group %d with membership %d, but membership %d is in force", w.Name(), group, members.Epoch, g.membership)
+	if g := c.volume.group(group); members.Epoch < g.membership && t.epoch > max(lastEpoch(c.volume.history), g.adoptedIn) {
+		c.Fail("%s took over group %d with membership %d, but membership %d is in force", t.writer, group, members.Epoch, g.membership)
 	}
 }
 
