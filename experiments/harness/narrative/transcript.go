@@ -104,7 +104,7 @@ type Transcript struct {
 }
 
 // window is the number of events that a Transcript with Emit waits for a message's arrival.
-const window = 100_000
+const window = 50_000
 
 // Transcribe makes the record fill a transcript. It is called before the first event.
 func (r *Record) Transcribe(t *Transcript) {
@@ -154,8 +154,8 @@ func (t *Transcript) see(raw *trace.Event) {
 		e.IsFault, t.steps = true, nil
 	}
 
-	if t.Events = append(t.Events, e); t.Emit != nil && len(t.Events) == 2*window {
-		t.complete(window, false)
+	if t.Events = append(t.Events, e); t.Emit != nil && len(t.Events) == window+window/4 {
+		t.complete(window/4, false)
 	}
 }
 
@@ -176,6 +176,11 @@ func (t *Transcript) complete(count int, hasEnded bool) {
 
 	if t.Emit != nil {
 		t.Events, t.emitted = slices.Delete(t.Events, 0, count), t.emitted+uint64(count)
+	}
+
+	// The transcript lives on while a failure is rerun, and its empty buffer should not.
+	if len(t.Events) == 0 {
+		t.Events = nil
 	}
 }
 
