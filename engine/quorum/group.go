@@ -166,7 +166,16 @@ func (g *group) forget(vdl wal.LSN) {
 		g.kept, g.index, g.count = g.kept[:0], g.index[:0], 0
 		return
 	}
-	g.kept = append(g.kept[:0], g.kept[bytes:]...)
-	g.index = append(g.index[:0], g.index[n:]...)
+	g.kept = dropFirst(g.kept, bytes)
+	g.index = dropFirst(g.index, n)
 	g.count -= n
+}
+
+// dropFirst removes the first n elements of a queue. It moves the rest to reuse their memory, unless the
+// rest is the longer part: a bulk load would otherwise move megabytes for each acknowledgement.
+func dropFirst[T any](queue []T, n int) []T {
+	if rest := queue[n:]; len(rest) > n {
+		return rest
+	}
+	return append(queue[:0], queue[n:]...)
 }

@@ -142,8 +142,8 @@ func (s *stream) trim(vdl wal.LSN) {
 		return
 	}
 	s.from = s.index[n-1].end
-	s.log = append(s.log[:0], s.log[off:]...)
-	s.index = append(s.index[:0], s.index[n:]...)
+	s.log = dropFirst(s.log, off)
+	s.index = dropFirst(s.index, n)
 	for i := range s.index {
 		s.index[i].off -= off
 	}

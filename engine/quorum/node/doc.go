@@ -83,6 +83,6 @@
 // one rots.
 //
 // Reading route: config.go, segment.go, memory.go, node.go (the foreground), takeover.go,
-// recover.go, recall.go, probe.go; read.go; gossip.go, keep.go; fill.go and mend.go (from peers); stage.go,
+// recover.go, recall.go, probe.go; read.go, changes.go; gossip.go, keep.go; fill.go and mend.go (from peers); stage.go,
 // unstaged.go, snapshot.go, thin.go, restore.go and origin.go (the backup); observe.go.
 package node

@@ -53,6 +53,7 @@ type node struct {
 	read         page.Page  // keep's
 	served       page.Page  // getPage's
 	encoded      []byte     // scratch of what goes into the log
+	found        []byte     // of what goes to a new writer
 	object       []byte     // of what goes to object storage
 	restorable   wal.LSN    // the backup of every group has come this far
 	spare        []*pageRead

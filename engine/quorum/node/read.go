@@ -118,7 +118,7 @@ func (n *node) answer(to host.Addr, m *wire.Message, s *segment, p *page.Page, e
 func (n *node) version(s *segment, id page.ID, at wal.LSN, p *page.Page, exists bool) (bool, error) {
 	var few [32]int
 	path := few[:0]
-	for i := s.after(at) - 1; i >= 0; {
+	for i := s.after(min(at, s.changes.lastChange(s.chain, id))) - 1; i >= 0; {
 		ref, cut, touches := find(s.chain[i].Entry, id)
 		if !touches {
 			i--

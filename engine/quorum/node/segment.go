@@ -50,6 +50,8 @@ type segment struct {
 	loose  []held // behind a gap, by LSN
 	past   past
 	memory memory
+	// changes tells reads where to enter the chain.
+	changes changeIndex
 	// marks tell how far the chain is durable once the node's log is.
 	marks []mark
 	scl   wal.LSN
@@ -137,6 +139,8 @@ func (s *segment) add(e wire.Entry, at hotlog.Pos) bool {
 
 // shed takes the first entries off the chain, whose memory is used again.
 func (s *segment) shed(count int) {
+	s.changes.indexed = max(s.changes.indexed-count, 0)
+
 	rest := s.chain[count:]
 	if len(rest) > count { // moving them would cost more
 		clear(s.chain[:count])
@@ -201,6 +205,7 @@ func (s *segment) install(history []wire.Span) error {
 
 	all := append(s.chain, s.loose...)
 	slices.SortStableFunc(all, func(a, b held) int { return cmp.Compare(a.LSN(), b.LSN()) })
+	s.changes = changeIndex{}
 	s.history = slices.Clone(history)
 	s.chain, s.loose, s.marks, s.scl, s.gapEnd = nil, nil, nil, s.applied, 0
 	for _, h := range all {

@@ -54,6 +54,7 @@ func (n *node) fetch(from host.Addr, m *wire.Message) {
 		return
 	}
 	out := wire.Message{Kind: wire.Found, Group: m.Group, Epoch: m.Epoch, At: m.At, Need: m.Need, SCL: s.applied, Next: s.next}
+	out.Body = n.found[:0]
 	for _, list := range [][]held{s.chain, s.loose} {
 		for _, h := range list {
 			switch {
@@ -69,6 +70,7 @@ func (n *node) fetch(from host.Addr, m *wire.Message) {
 			}
 		}
 	}
+	n.found = out.Body
 	n.port.Send(from, n.cfg.Port, &out)
 }
 
