@@ -96,17 +96,23 @@ func decodeEntry(b []byte) (e entry, n int, err error) {
 	if got, want := crc32.Checksum(b[8:], castagnoli), le.Uint32(b[4:]); got != want {
 		return e, 0, errkind.Damagedf("volume: entry: CRC-32C %08x, want %08x", got, want)
 	}
-	e = entry{
+	e, err = parseEntry(b)
+	return e, len(b), err
+}
+
+// parseEntry reads an entry whose length and checksum decodeEntry has verified.
+func parseEntry(b []byte) (entry, error) {
+	e := entry{
 		point: point{le.Uint64(b[8:]), le.Uint64(b[16:])},
 		op:    op(b[40]), file: le.Uint64(b[24:]), at: int64(le.Uint64(b[32:])),
 	}
 	name, old := int(le.Uint16(b[42:])), int(le.Uint16(b[44:]))
 	rest := b[entryHeader:]
 	if name+old > len(rest) || name > maxName || old > maxName {
-		return e, 0, fmt.Errorf("volume: entry %v: names of %d and %d bytes, %d are left", e.point, name, old, len(rest))
+		return e, fmt.Errorf("volume: entry %v: names of %d and %d bytes, %d are left", e.point, name, old, len(rest))
 	}
 	e.name, e.old, e.data = string(rest[:name]), string(rest[name:name+old]), rest[name+old:]
-	return e, int(size), e.check()
+	return e, e.check()
 }
 
 // check refuses what no writer makes.

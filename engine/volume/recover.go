@@ -28,7 +28,7 @@ func (s *server) recover() error {
 	if err := s.checkFiles(st.files, names); err != nil {
 		return err
 	}
-	entries, _ := s.log.after(nil, st.at.seq, s.log.end().seq, s.log.bytes)
+	entries, _ := s.log.after(make([]byte, 0, s.log.bytes), st.at.seq, s.log.end().seq, s.log.bytes)
 	st.journal = last + 1
 	if err := s.journal.begin(st.journal, entries); err != nil {
 		return err

@@ -244,8 +244,7 @@ func (s *server) apply() error {
 }
 
 func (s *server) entry(seq uint64) (entry, error) {
-	e, _, err := decodeEntry(s.log.items[seq-s.log.base.seq-1].b)
-	return e, err
+	return parseEntry(s.log.items[seq-s.log.base.seq-1].b)
 }
 
 // tellFiles answers msgList.
