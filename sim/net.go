@@ -254,8 +254,34 @@ func (w *World) launch(at int64, p *passage, port host.Port, digest uint64, b []
 }
 
 // maxReusedMessage is the largest buffer that a free message slot keeps. Otherwise every
-// slot would in time grow to the size of the largest message.
-const maxReusedMessage = 64 << 10
+// slot would in time grow to the size of the largest message. All slots share the
+// larger buffers, up to maxLargeBuffers bytes.
+const (
+	maxReusedMessage = 64 << 10
+	maxLargeBuffers  = 32 << 20
+)
+
+// largeBuffers are the free buffers for messages of more than maxReusedMessage bytes.
+type largeBuffers struct {
+	free  [][]byte
+	bytes int
+}
+
+// take returns a buffer of any capacity, or nil.
+func (l *largeBuffers) take() (b []byte) {
+	if last := len(l.free) - 1; last >= 0 {
+		b, l.free = l.free[last], l.free[:last]
+		l.bytes -= cap(b)
+	}
+	return b
+}
+
+func (l *largeBuffers) give(b []byte) {
+	if l.bytes+cap(b) <= maxLargeBuffers {
+		l.free = append(l.free, b)
+		l.bytes += cap(b)
+	}
+}
 
 func (w *World) release(ref uint32) {
 	m := w.messages.at(ref)
@@ -265,6 +291,7 @@ func (w *World) release(ref uint32) {
 
 	m.ep = nil
 	if cap(m.buf) > maxReusedMessage {
+		w.largeBuffers.give(m.buf)
 		m.buf = nil
 	}
 	w.messages.free(ref)

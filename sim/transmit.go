@@ -14,6 +14,9 @@ func (e *endpoint) push(kind uint8, digest uint64, b []byte) {
 	m := e.w.messages.at(ref)
 	m.kind, m.port, m.from, m.to, m.digest = kind, e.port, e.p.addr, e.peer.p.addr, digest
 	m.ep, m.sent = e.peer, e.w.log.N()
+	if len(b) > maxReusedMessage {
+		m.buf = e.w.largeBuffers.take()
+	}
 	m.buf = append(m.buf[:0], b...)
 	if len(e.held) == 0 && e.try(ref) {
 		return

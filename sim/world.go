@@ -50,6 +50,7 @@ type World struct {
 	protocol *protocolLog // nil unless somebody records or waits for protocol marks
 
 	syncsDelayedUntil int64
+	largeBuffers      largeBuffers
 
 	diskObserver DiskObserver
 	lastAccess   fileCall

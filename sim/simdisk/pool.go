@@ -97,15 +97,17 @@ func (p *pool) freePending(i int32) {
 	p.freePend = i
 }
 
-// take gives a buffer of zeros.
-func (c *chunks) take() *[chunkSize]byte {
+// take gives a buffer, which holds zeros if the caller asks for them.
+func (c *chunks) take(zeros bool) *[chunkSize]byte {
 	n := len(c.free)
 	if n == 0 {
 		return new([chunkSize]byte)
 	}
 	b := c.free[n-1]
 	c.free = c.free[:n-1]
-	clear(b[:])
+	if zeros {
+		clear(b[:])
+	}
 	return b
 }
 

@@ -128,7 +128,7 @@ func (d *Disk) writable(b *block) *[chunkSize]byte {
 
 // fetch gives a block a buffer of its own.
 func (d *Disk) fetch(b *block) {
-	data := d.pool.chunks.take()
+	data := d.pool.chunks.take(b.isHole())
 	if !b.isHole() {
 		b.readAt(data[:], 0, d.spill)
 	}

@@ -273,6 +273,15 @@ func (c *Codec) Version(want uint32) {
 // Append appends the encoding of v to dst.
 func Append(dst []byte, v Value) []byte { return new(Codec).Append(dst, v) }
 
+// Reserve returns b with room for n more bytes, and doubles its capacity if the room is missing.
+// append grows a large buffer by only a quarter, and so copies each byte about four times.
+func Reserve(b []byte, n int) []byte {
+	if cap(b)-len(b) >= n {
+		return b
+	}
+	return slices.Grow(b, len(b)+n)
+}
+
 // Decode decodes all of b into v.
 func Decode(b []byte, v Value) error { return new(Codec).Decode(b, v) }
 

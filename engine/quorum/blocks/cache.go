@@ -24,8 +24,8 @@ type cache struct {
 	spare []*page.Page // given up by trim, for the next burst of dirty pages
 }
 
-// maxSpare bounds cache.spare: 1 MiB.
-const maxSpare = 128
+// maxSpare bounds cache.spare: 32 MiB.
+const maxSpare = 4096
 
 // enqueue offers a frame for eviction.
 func (c *cache) enqueue(f int32) {

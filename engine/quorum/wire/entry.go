@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"tornpage/engine/internal/codec"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
@@ -45,6 +46,7 @@ const Cut = ^uint32(0)
 
 // AppendEntry appends an entry to dst.
 func AppendEntry(dst []byte, lsn, prev wal.LSN, refs []Ref, record []byte) []byte {
+	dst = codec.Reserve(dst, entryHeader+len(refs)*refSize+int(Space(len(record))))
 	dst = le.AppendUint64(dst, uint64(lsn))
 	dst = le.AppendUint64(dst, uint64(prev))
 	dst = le.AppendUint32(dst, uint32(len(record)))

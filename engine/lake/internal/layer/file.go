@@ -118,7 +118,12 @@ type Builder struct {
 
 // Add copies all versions of a key, which are in ascending LSN order.
 func (b *Builder) Add(key Key, versions []Version) {
-	c := codec.Encoder(b.runs)
+	size := 0
+	for _, v := range versions {
+		size += versionOverhead + len(v.Data)
+	}
+
+	c := codec.Encoder(codec.Reserve(b.runs, size))
 	for len(versions) > 0 {
 		length := 1
 		for length < len(versions) && versions[length].Kind == Delta {
