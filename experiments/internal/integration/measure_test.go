@@ -125,6 +125,29 @@ func BenchmarkMeasuredTPCB(b *testing.B) {
 	}
 }
 
+// BenchmarkMeasuredDesigns reports the cost of a measured transaction on each design, with
+// the bulk load, the recovery and the prewarm that precede the transactions.
+func BenchmarkMeasuredDesigns(b *testing.B) {
+	for _, c := range []struct{ name, design, config string }{
+		{"local", "local", ""},
+		{"quorum", "quorum", ""},
+		{"quorum-writing-pages", "quorum", "config quorum.dirty=64"},
+		{"lake", "lake", ""},
+		{"mirrored", "mirrored", ""},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			plan := measuredPlan(b, c.design+"/tpcb", "keys=300000 clients=16 warmup=0s duration=5s", c.config)
+			commits, begin := uint64(0), testtier.CPUTime()
+			for b.Loop() {
+				r, err := experiments.Run(plan, run.Options{})
+				require.NoError(b, err)
+				commits += bench.StatsOf(r.Stats).Measurement.Commits
+			}
+			b.ReportMetric(float64(testtier.CPUTime()-begin)/float64(commits), "cpu-ns/txn")
+		})
+	}
+}
+
 // Without the vacuum and the statistics of the bulk load, the first autovacuum logged an image of every page.
 func TestAutovacuumLeavesLoadedTablesAlone(t *testing.T) {
 	testtier.FullOnly(t)
