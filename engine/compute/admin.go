@@ -21,6 +21,7 @@ func (e *Engine) WAL() db.WALState {
 	return db.WALState{
 		Inserted: max(e.pg.Last(), durable), Durable: durable,
 		Records: counts.Records, Images: counts.Images, Bytes: counts.LogBytes,
+		SharedRowLocks: e.lockTable.Stats.SharedRows,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"tornpage/engine/db"
+	"tornpage/engine/heap"
 	"tornpage/engine/row"
 	"tornpage/engine/table"
 	"tornpage/engine/txn"
@@ -45,11 +46,7 @@ func (s *Session) statement(st *db.Stmt, out *db.Results) error {
 		n, err := s.modify(t, st)
 		return s.changed(t, out, n, err, 0, 1)
 	case db.Get, db.Scan:
-		if st.Snapshot != db.LatestSnapshot {
-			return s.read(t, st, out)
-		}
-		s.x.WithLatestSnapshot(func() { err = s.read(t, st, out) })
-		return err
+		return s.readInSnapshot(t, st, out)
 	case db.Check:
 		return t.Check(s.x, func(finding string) {
 			s.e.m.Mark("table.damage-found")
@@ -109,6 +106,24 @@ func (s *Session) changed(t *table.Table, out *db.Results, was bool, err error, 
 	return nil
 }
 
+// readInSnapshot executes Get and Scan under the snapshot that they ask for.
+func (s *Session) readInSnapshot(t *table.Table, st *db.Stmt, out *db.Results) (err error) {
+	if st.Snapshot == db.SettledSnapshot {
+		if err := t.AwaitWriters(s.x, st.Index, st.Key); err != nil {
+			return err
+		}
+	} else if st.Snapshot != db.LatestSnapshot {
+		return s.read(t, st, out)
+	}
+
+	s.x.WithLatestSnapshot(func() { err = s.read(t, st, out) })
+	return err
+}
+
+var strengths = [...]heap.Strength{
+	db.LockUpdate: heap.ForUpdate, db.LockNoKeyUpdate: heap.ForNoKeyUpdate, db.LockShare: heap.ForShare, db.LockKeyShare: heap.ForKeyShare,
+}
+
 // read executes Get and Scan.
 func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 	if err := st.CheckColumns(t.Def()); err != nil {
@@ -145,22 +160,23 @@ func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 		return nil
 	}
 	var err error
+	strength := strengths[st.Strength]
 	s.x.Owner().NoRowWait = st.NoWait || st.SkipLocked
 	switch {
 	case st.ByRowID && st.LogLockIfChanged:
 		id = table.RowID(st.Key[0].N)
-		err = t.LockToChange(s.x, &id, emit)
+		err = t.LockToChange(s.x, &id, strength, emit)
 	case st.ByRowID:
 		id = table.RowID(st.Key[0].N)
-		err = t.LockByID(s.x, &id, emit)
+		err = t.LockByID(s.x, &id, strength, emit)
 	case st.WithRowID && st.ForUpdate:
-		err = t.ScanLockedWithIDs(s.x, scanOf(st), &id, wanted, emit)
+		err = t.ScanLockedWithIDs(s.x, scanOf(st), strength, &id, wanted, emit)
 	case st.WithRowID:
 		err = t.ScanWithIDs(s.x, scanOf(st), &id, emit)
-	case st.ForUpdate && st.Kind == db.Get && len(st.After)+len(st.Where) == 0 && t.IsUniqueKey(s.x, st.Index, st.Key):
+	case st.ForUpdate && strength == heap.ForUpdate && st.Kind == db.Get && len(st.After)+len(st.Where) == 0 && t.IsUniqueKey(s.x, st.Index, st.Key):
 		err = t.GetLocked(s.x, st.Index, st.Key, emit)
 	case st.ForUpdate:
-		err = t.ScanLocked(s.x, scanOf(st), wanted, emit)
+		err = t.ScanLocked(s.x, scanOf(st), strength, wanted, emit)
 	case st.Kind == db.Get:
 		err = t.Get(s.x, st.Index, st.Key, st.After, emit)
 	default:

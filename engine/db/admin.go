@@ -17,6 +17,9 @@ type WALState struct {
 	Durable  Token // on a replica, as far as it has received the log
 	// The records of transactions and vacuums that a writer has appended since it opened, with their full-page images.
 	Records, Images, Bytes uint64
+	// SharedRowLocks counts the row locks that were granted beside another transaction's. PostgreSQL logs
+	// a multixact for each, which this log lacks.
+	SharedRowLocks uint64
 }
 
 // OversizeReporter is a Backend that stores values as they are, where PostgreSQL has TOAST.

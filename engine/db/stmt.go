@@ -99,6 +99,22 @@ const (
 	HoldSnapshot                        // the same, and kept for the next statement
 	ReuseSnapshot                       // the one that was kept, if any, and kept again
 	LatestSnapshot                      // a new one for this statement alone, even at repeatable read
+	// SettledSnapshot is LatestSnapshot for a Get of a whole unique key. It first waits for the transactions
+	// that are changing that row, as an insert of the key would. A backend without snapshots locks the row instead.
+	SettledSnapshot
+	snapshotModes
+)
+
+// LockStrength is the kind of lock that a read with ForUpdate takes on a row.
+type LockStrength uint8
+
+// The strengths, with PostgreSQL's conflicts. A backend may take a stronger lock.
+const (
+	LockUpdate      LockStrength = iota // FOR UPDATE, and what Delete or a change of a unique key takes
+	LockNoKeyUpdate                     // FOR NO KEY UPDATE, and what any other Update takes
+	LockShare                           // FOR SHARE
+	LockKeyShare                        // FOR KEY SHARE
+	lockStrengths
 )
 
 // Stmt is one statement. Fields that its kind does not use are empty.
@@ -145,6 +161,8 @@ type Stmt struct {
 	// A Get by row ID normally waits for a row that another transaction has locked. With
 	// NoWait it fails with CodeLocked instead, and with SkipLocked it returns no row.
 	NoWait, SkipLocked bool
+	// Strength weakens the locks of a Get or Scan with ForUpdate.
+	Strength LockStrength
 }
 
 // Reset makes s an empty statement of a kind, and keeps its memory.

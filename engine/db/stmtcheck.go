@@ -39,7 +39,7 @@ const (
 	fToIn
 	fColumns
 	fWhere
-	fSnapshotLow // the two bits of SnapshotMode
+	fSnapshotLow // two bits of SnapshotMode
 	fSnapshotHigh
 	fWithRowID
 	fByRowID
@@ -48,14 +48,17 @@ const (
 	fConfirm
 	fNoWait
 	fSkipLocked
-	fAll = fSkipLocked<<1 - 1
+	fStrength
+	fSnapshotTop // the third bit of SnapshotMode
+	fAll         = fSnapshotTop<<1 - 1
 )
 
 var fieldNames = [...]string{"level", "name", "table", "index", "table definition", "index definition", "row", "key", "from", "to",
 	"sets", "limit", "after", "desc", "heap", "for update", "from inclusive", "to inclusive", "columns", "where",
-	"snapshot", "snapshot", "with row ID", "by row ID", "async", "log lock if changed", "confirm", "no wait", "skip locked"}
+	"snapshot", "snapshot", "with row ID", "by row ID", "async", "log lock if changed", "confirm", "no wait", "skip locked",
+	"lock strength", "snapshot"}
 
-const fRead = fLimit | fAfter | fForUpdate | fColumns | fWhere | fSnapshotLow | fSnapshotHigh | fWithRowID
+const fRead = fLimit | fAfter | fForUpdate | fColumns | fWhere | fSnapshotLow | fSnapshotHigh | fSnapshotTop | fWithRowID | fStrength
 
 var kindFields = [kinds]struct{ need, may uint32 }{
 	Begin:       {0, fLevel},
@@ -81,7 +84,8 @@ func (s *Stmt) fields() (f uint32) {
 	for i, there := range [...]bool{s.Level != 0, s.Name != "", s.Table != "", s.Index != "", s.Def != nil, s.NewIndex != nil,
 		len(s.Row) > 0, len(s.Key) > 0, len(s.From.Key) > 0, len(s.To.Key) > 0, len(s.Sets) > 0, s.Limit != 0, len(s.After) > 0,
 		s.Desc, s.Heap, s.ForUpdate, s.From.Inclusive, s.To.Inclusive, len(s.Columns) > 0, len(s.Where) > 0,
-		s.Snapshot&1 != 0, s.Snapshot&2 != 0, s.WithRowID, s.ByRowID, s.Async, s.LogLockIfChanged, s.Confirm, s.NoWait, s.SkipLocked} {
+		s.Snapshot&1 != 0, s.Snapshot&2 != 0, s.WithRowID, s.ByRowID, s.Async, s.LogLockIfChanged, s.Confirm, s.NoWait, s.SkipLocked,
+		s.Strength != 0, s.Snapshot&4 != 0} {
 		if there {
 			f |= 1 << i
 		}
@@ -111,8 +115,10 @@ func (s *Stmt) Validate() error {
 		return fmt.Errorf("%v with level %d, at most %d", s.Kind, s.Level, levels-1)
 	case s.Heap && f&(fIndex|fFrom|fTo|fDesc) != 0:
 		return fmt.Errorf("%v of the heap with %s: only an index has an order", s.Kind, "an index, bounds or desc")
-	case s.Snapshot > LatestSnapshot:
-		return fmt.Errorf("%v with snapshot mode %d, at most %d", s.Kind, s.Snapshot, LatestSnapshot)
+	case s.Snapshot >= snapshotModes:
+		return fmt.Errorf("%v with snapshot mode %d, at most %d", s.Kind, s.Snapshot, snapshotModes-1)
+	case s.Strength >= lockStrengths || s.Strength != 0 && !s.ForUpdate:
+		return fmt.Errorf("%v with lock strength %d, which needs for update and is at most %d", s.Kind, s.Strength, lockStrengths-1)
 	case s.ByRowID && (len(s.Key) != 1 || f&(fIndex|fAfter) != 0 || s.Kind == Get && !s.ForUpdate):
 		return fmt.Errorf("%v by row ID needs one key value and no index or position, and a get must be for update", s.Kind)
 	case (s.NoWait || s.SkipLocked) && !s.ByRowID:

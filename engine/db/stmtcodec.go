@@ -104,6 +104,9 @@ func (s *Stmt) code(c *codec.Codec, f uint32, arena *[]row.Value) uint32 {
 			codeValue(c, &s.Where[i].Value)
 		}
 	}
+	if f&fStrength != 0 {
+		codec.Enum(c, &s.Strength, lockStrengths, "lock strength")
+	}
 	return f
 }
 
@@ -112,7 +115,7 @@ func (s *Stmt) code(c *codec.Codec, f uint32, arena *[]row.Value) uint32 {
 func (s *Stmt) setFlags(c *codec.Codec, f uint32) {
 	s.Desc, s.Heap, s.ForUpdate = f&fDesc != 0, f&fHeap != 0, f&fForUpdate != 0
 	s.From.Inclusive, s.To.Inclusive = f&fFromIn != 0, f&fToIn != 0
-	s.Snapshot = SnapshotMode(f / fSnapshotLow & 3)
+	s.Snapshot = SnapshotMode(f/fSnapshotLow&3 | f/fSnapshotTop&1<<2)
 	s.WithRowID, s.ByRowID, s.Async = f&fWithRowID != 0, f&fByRowID != 0, f&fAsync != 0
 	s.LogLockIfChanged, s.Confirm = f&fLogLockIfChanged != 0, f&fConfirm != 0
 	s.NoWait, s.SkipLocked = f&fNoWait != 0, f&fSkipLocked != 0

@@ -154,7 +154,7 @@ func updater(h *Heap, x *serial, roots []page.TID) func(int) {
 			panic(err)
 		}
 		buf = row.Tuple
-		res, to, hot, err := h.Update(x, row.TID, t, true)
+		res, to, hot, err := h.Update(x, row.TID, t, KeepsIndexes)
 		if res != Done || err != nil {
 			panic(err)
 		}

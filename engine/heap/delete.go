@@ -1,6 +1,8 @@
 package heap
 
 import (
+	"slices"
+
 	"tornpage/engine/host"
 	"tornpage/engine/invariant"
 	"tornpage/engine/page"
@@ -8,15 +10,35 @@ import (
 )
 
 // Delete deletes the version at tid, whose row lock the caller holds.
-func (h *Heap) Delete(x Xact, tid page.TID) (Result, error) { return h.mark(x, tid, true) }
+func (h *Heap) Delete(x Xact, tid page.TID) (Result, error) { return h.mark(x, tid, deletion) }
+
+// Strength is the kind of a row lock, from the weakest to the strongest.
+type Strength uint8
+
+// The strengths, as SELECT names them.
+const (
+	ForKeyShare Strength = iota
+	ForShare
+	ForNoKeyUpdate
+	ForUpdate
+	deletion // no lock: mark deletes the version
+)
+
+// lockBits say in a tuple's header how it is locked.
+var lockBits = [...]page.Xmax{
+	ForKeyShare:    {Infomask: page.XmaxLockOnly | page.XmaxKeyShare},
+	ForShare:       {Infomask: page.XmaxLockOnly | page.XmaxKeyShare | page.XmaxExclusive},
+	ForNoKeyUpdate: {Infomask: page.XmaxLockOnly | page.XmaxExclusive},
+	ForUpdate:      {Infomask: page.XmaxLockOnly | page.XmaxExclusive, Infomask2: page.KeysUpdated},
+}
 
 // Lock puts a mark on the version at tid, whose row lock the caller holds,
 // that says so on the page: what SELECT FOR UPDATE writes. It protects nothing
 // by itself.
-func (h *Heap) Lock(x Xact, tid page.TID) (Result, error) { return h.mark(x, tid, false) }
+func (h *Heap) Lock(x Xact, tid page.TID, s Strength) (Result, error) { return h.mark(x, tid, s) }
 
 // mark deletes or locks.
-func (h *Heap) mark(x Xact, tid page.TID, deletes bool) (Result, error) {
+func (h *Heap) mark(x Xact, tid page.TID, s Strength) (Result, error) {
 	xid, err := x.XID()
 	if err != nil {
 		return Invisible, err
@@ -32,14 +54,21 @@ func (h *Heap) mark(x Xact, tid page.TID, deletes bool) (Result, error) {
 		if err := o.hold(); err != nil {
 			return Invisible, err
 		}
+		// ForKeyShare lets others update the row, and must not overwrite their Xmax.
+		if t := o.frames[0].Page().Tuple(tid.Offset); s == ForKeyShare && t != nil && x.Fate(t.Xmax()) == Running {
+			o.drop()
+			return Done, nil
+		}
 		res, ask, err := h.judge(x, o.frames[0].Page(), tid)
 		again := ask != 0
 		switch {
+		case s == ForKeyShare && res == Updated:
+			res = Done
 		case err != nil || res != Done && !again:
 		case again:
 			o.ask = append(o.ask, ask)
-		case !deletes:
-			err = h.lockForUpdate(o, x, xid, tid)
+		case s != deletion:
+			err = h.lockOnce(o, x, xid, tid, s)
 		default:
 			if mapped, err = o.needsMap(0); mapped || err != nil {
 				again = true
@@ -74,14 +103,17 @@ func (h *Heap) deleteHere(o *op, xid uint32, tid page.TID) error {
 	return o.append(m)
 }
 
-// lockForUpdate locks unless the transaction has done so already.
-func (h *Heap) lockForUpdate(o *op, x Xact, xid uint32, tid page.TID) error {
-	const exclusive = page.XmaxLockOnly | page.XmaxExclusive
+// lockOnce locks unless the transaction has done so already, at least as strongly.
+func (h *Heap) lockOnce(o *op, x Xact, xid uint32, tid page.TID, s Strength) error {
 	t := o.frames[0].Page().Tuple(tid.Offset)
-	if t.Infomask()&exclusive == exclusive && t.Infomask2()&page.KeysUpdated != 0 && x.Own(t.Xmax()) {
+	present := page.Xmax{Infomask: t.Infomask() & lockBits[ForShare].Infomask, Infomask2: t.Infomask2() & page.KeysUpdated}
+	if x.Own(t.Xmax()) && slices.Contains(lockBits[s:], present) {
 		return nil
 	}
-	return h.lock(o, tid, page.Xmax{XID: xid, Infomask: exclusive, Infomask2: page.KeysUpdated})
+
+	bits := lockBits[s]
+	bits.XID = xid
+	return h.lock(o, tid, bits)
 }
 
 // lock puts a locking Xmax on the version at tid of the held page. All that

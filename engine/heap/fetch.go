@@ -106,6 +106,7 @@ func (h *Heap) Latest(x Xact, tid page.TID, dst []byte) (row Row, found bool, er
 	o := h.take()
 	defer h.give(o)
 	prior, steps, mark := uint32(0), 0, tid
+	keysUpdated := false
 	f, err := h.read(tid.Block)
 	for ; f != nil && err == nil; f, err = h.read(tid.Block) {
 		t := f.Page().Tuple(tid.Offset)
@@ -117,8 +118,9 @@ func (h *Heap) Latest(x Xact, tid page.TID, dst []byte) (row Row, found bool, er
 		}
 		next, ask := follow(x, t)
 		if next == 0 && ask == 0 {
-			row = Row{TID: tid, Root: h.rootOf(f.Page(), tid), Tuple: append(dst[:0], t...)}
+			row = Row{TID: tid, Root: h.rootOf(f.Page(), tid), Tuple: append(dst[:0], t...), KeysUpdated: keysUpdated}
 		}
+		keysUpdated = keysUpdated || next != 0 && t.Infomask2()&page.KeysUpdated != 0
 		to := t.Ctid()
 		h.done(f)
 		switch {

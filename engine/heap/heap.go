@@ -76,6 +76,9 @@ type Row struct {
 	Root  page.TID   // where its HOT chain begins: what indexes lead to and Fetch takes
 	Tuple page.Tuple // a copy
 
+	// KeysUpdated says that Latest has passed an update of kind ChangesKey.
+	KeysUpdated bool
+
 	// Dead: Fetch found nothing, and no snapshot to come will: the index entry that
 	// led here is of no use. Since is the newest XID on whose end that rests; 0: the
 	// versions are pruned, and their XIDs with them. Without hints nobody asks.

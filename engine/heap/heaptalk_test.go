@@ -168,7 +168,7 @@ func (k *conversation) row(verb string, args []string) {
 	case "update":
 		cold := len(args) > 2 && args[2] == "cold"
 		t := k.made(key, args)
-		res, to, hot, err := k.h.Update(k.x, tid, t, !cold)
+		res, to, hot, err := k.h.Update(k.x, tid, t, updateKind(!cold))
 		if res != Done || err != nil {
 			k.say("  %v, %v", res, err)
 			return
@@ -181,7 +181,7 @@ func (k *conversation) row(verb string, args []string) {
 		res, err := k.h.Delete(k.x, tid)
 		k.say("  %v, %v", res, err)
 	case "lock":
-		res, err := k.h.Lock(k.x, tid)
+		res, err := k.h.Lock(k.x, tid, ForUpdate)
 		k.say("  %v, %v", res, err)
 	case "latest":
 		row, found, err := k.h.Latest(k.x, tid, nil)

@@ -61,7 +61,7 @@ func TestLatchOrder(t *testing.T) {
 				h := New(s.pg, sceneRel, nil, s.cfg)
 				h.target, h.aimed = to, true
 				x := s.txns.begin(s.m)
-				res, _, _, err := h.Update(x, from, tuple(1, nil), true)
+				res, _, _, err := h.Update(x, from, tuple(1, nil), KeepsIndexes)
 				s.must(err)
 				if res != Done || h.Stats.Moved != 1 {
 					s.fail("%v, %+v", res, h.Stats)

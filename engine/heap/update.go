@@ -7,29 +7,39 @@ import (
 	"tornpage/engine/wal"
 )
 
+// UpdateKind says what an update means for indexes and for row locks.
+type UpdateKind uint8
+
+// The properties of an update, which can be combined.
+const (
+	// KeepsIndexes: no indexed column changes, so that a version on the same page needs no index entry.
+	KeepsIndexes UpdateKind = 1 << iota
+	// ChangesKey: the update holds the row's lock ForUpdate, and so conflicts with ForKeyShare.
+	ChangesKey
+)
+
 // update is one Update under way.
 type update struct {
-	h          *Heap
-	x          Xact
-	xid        uint32
-	old        page.TID
-	t          page.Tuple
-	hotAllowed bool
-	oldMapped  bool // the map page of the old version's page is needed
-	to         page.TID
-	hot        bool
+	h         *Heap
+	x         Xact
+	xid       uint32
+	old       page.TID
+	t         page.Tuple
+	kind      UpdateKind
+	oldMapped bool // the map page of the old version's page is needed
+	to        page.TID
+	hot       bool
 }
 
 // Update makes t, whose header it fills in, the newer version of the one at
-// tid, whose row lock the caller holds. hotAllowed: no indexed column changes,
-// so that a version on the same page needs no index entry; hot tells that it
-// was made so.
+// tid, whose row lock the caller holds. hot tells that the new version needs no
+// index entry.
 //
 // The order is PostgreSQL's (heap_update): the same page if there is room;
 // otherwise a LOCK record says that the old version is spoken for, the search
 // for a page is Insert's, and one record changes both pages. engine.ErrFull
 // refuses the update; it may leave that lock, which means nothing.
-func (h *Heap) Update(x Xact, tid page.TID, t page.Tuple, hotAllowed bool) (res Result, to page.TID, hot bool, err error) {
+func (h *Heap) Update(x Xact, tid page.TID, t page.Tuple, kind UpdateKind) (res Result, to page.TID, hot bool, err error) {
 	if err := h.fitsPage(t); err != nil {
 		return Invisible, to, false, err
 	}
@@ -39,7 +49,7 @@ func (h *Heap) Update(x Xact, tid page.TID, t page.Tuple, hotAllowed bool) (res 
 	}
 	o := h.take()
 	defer h.give(o)
-	u := update{h: h, x: x, xid: xid, old: tid, t: t, hotAllowed: hotAllowed}
+	u := update{h: h, x: x, xid: xid, old: tid, t: t, kind: kind}
 	res, away, err := u.home(o)
 	if away && err == nil {
 		err = u.away(o)
@@ -155,7 +165,7 @@ func (u *update) awayHeld(o *op, pl *placement) (done bool, err error) {
 func (u *update) apply(o *op, at int) error {
 	h := u.h
 	same := at == 0
-	u.hot = same && u.hotAllowed
+	u.hot = same && u.kind&KeepsIndexes != 0
 	heapOnly := uint16(0)
 	if u.hot {
 		heapOnly = page.HeapOnly
@@ -172,7 +182,11 @@ func (u *update) apply(o *op, at int) error {
 	}
 	u.to = h.put(newF, u.t)
 	h.m.Charge(host.WorkTuple, 1)
-	if !oldF.Page().SupersedeTuple(u.old.Offset, page.Xmax{XID: u.xid}, u.to, u.hot) {
+	xmax := page.Xmax{XID: u.xid}
+	if u.kind&ChangesKey != 0 {
+		xmax.Infomask2 = page.KeysUpdated
+	}
+	if !oldF.Page().SupersedeTuple(u.old.Offset, xmax, u.to, u.hot) {
 		invariant.Broken("E2", "rel %d %v: no version to supersede", h.rel, u.old)
 	}
 	u.count(same)

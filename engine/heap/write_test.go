@@ -25,7 +25,7 @@ func (c *client) change(key int64) {
 	}
 	switch c.r.N(8) {
 	case 0:
-		res, err := c.h.Lock(c.x, row.TID)
+		res, err := c.h.Lock(c.x, row.TID, ForUpdate)
 		if c.done(err) {
 			c.met(key, row, res)
 		}
@@ -94,10 +94,17 @@ func tuple(key int64, value []byte) page.Tuple {
 	return t
 }
 
+func updateKind(keepsIndexes bool) UpdateKind {
+	if keepsIndexes {
+		return KeepsIndexes
+	}
+	return 0
+}
+
 // update makes a new version.
 func (c *client) update(key int64, row Row, depth int) {
 	v, hotAllowed := c.value(), c.r.N(4) > 0
-	res, tid, hot, err := c.h.Update(c.x, row.TID, tuple(key, v), hotAllowed)
+	res, tid, hot, err := c.h.Update(c.x, row.TID, tuple(key, v), updateKind(hotAllowed))
 	if !c.done(err) {
 		return
 	}

@@ -16,6 +16,8 @@
 //	    root of its HOT chain, until the end of the transaction is published. So
 //	    a version has one successor, and what is read under the lock stays so.
 //	    Locks of versions would not do: a version's place is used again.
+//	    Only ForKeyShare lets others update the row, if they keep its unique keys.
+//	    It follows the row to each new root, even before the update commits.
 //	R2  A statement that finds its version superseded by a committed transaction
 //	    fails with ErrConflict at repeatable read (first updater wins). At read
 //	    committed it follows the row to its latest version and checks its condition
@@ -52,6 +54,6 @@
 //     heap pages under it.
 //   - Statements address rows by a key of an index, one at a time, or scan.
 //
-// Reading route: table.go, read.go, write.go, rowlock.go, unique.go, build.go,
-// load.go, check.go, oversize.go.
+// Reading route: table.go, read.go, write.go, rowlock.go, lockmode.go, unique.go,
+// build.go, load.go, check.go, oversize.go.
 package table

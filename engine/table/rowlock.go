@@ -16,17 +16,18 @@ type Filter func(values []row.Value) (bool, error)
 // ScanLocked is Scan that locks each row the filter accepts and emits its latest
 // version (SELECT FOR UPDATE). Rows come in the order of the versions that the
 // snapshot sees.
-func (t *Table) ScanLocked(x *txn.Xact, s Scan, filter Filter, emit Emit) error {
-	return t.ScanLockedWithIDs(x, s, new(RowID), filter, emit)
+func (t *Table) ScanLocked(x *txn.Xact, s Scan, strength heap.Strength, filter Filter, emit Emit) error {
+	return t.ScanLockedWithIDs(x, s, strength, new(RowID), filter, emit)
 }
 
 // ScanLockedWithIDs is ScanLocked that sets *id before it emits each row.
-func (t *Table) ScanLockedWithIDs(x *txn.Xact, s Scan, id *RowID, filter Filter, emit Emit) error {
+func (t *Table) ScanLockedWithIDs(x *txn.Xact, s Scan, strength heap.Strength, id *RowID, filter Filter, emit Emit) error {
 	if err := t.Lock(x, txn.RowExclusive); err != nil {
 		return err
 	}
 	w := t.take()
 	defer t.give(w)
+	w.strength = strength
 	accepts := func(r heap.Row) (bool, error) {
 		if err := t.decode(w, r); err != nil {
 			return false, err
@@ -46,7 +47,7 @@ func (t *Table) ScanLockedWithIDs(x *txn.Xact, s Scan, id *RowID, filter Filter,
 		if !ok || err != nil {
 			return err
 		}
-		if err := conflictUnlessDone(t.heap.Lock(x, r.TID)); err != nil {
+		if err := conflictUnlessDone(t.heap.Lock(x, r.TID, strength)); err != nil {
 			return err
 		}
 		*id = rowID(r)
@@ -56,7 +57,7 @@ func (t *Table) ScanLockedWithIDs(x *txn.Xact, s Scan, id *RowID, filter Filter,
 
 // change locks the row with a whole key of a unique index and calls f with its
 // latest version, if that still has the key (rules R1, R2).
-func (t *Table) change(x *txn.Xact, index string, key []row.Value, f func(*work, heap.Row) (heap.Result, error)) (bool, error) {
+func (t *Table) change(x *txn.Xact, index string, key []row.Value, why intent, f func(*work, heap.Row) (heap.Result, error)) (bool, error) {
 	if err := t.Lock(x, txn.RowExclusive); err != nil {
 		return false, err
 	}
@@ -66,6 +67,7 @@ func (t *Table) change(x *txn.Xact, index string, key []row.Value, f func(*work,
 	}
 	w := t.take()
 	defer t.give(w)
+	w.intent = why
 	seen, found, err := t.findAndLock(x, w, ix, key)
 	r := seen
 	if found {
@@ -92,7 +94,7 @@ func (t *Table) logLockIfOvertaken(x *txn.Xact, w *work, r heap.Row) (heap.Resul
 	if !w.overtaken {
 		return heap.Done, nil
 	}
-	return t.heap.Lock(x, r.TID)
+	return t.heap.Lock(x, r.TID, w.strength)
 }
 
 // conflictUnlessDone turns the heap's refusal to change a locked version into an error.
@@ -114,9 +116,10 @@ func (t *Table) findAndLock(x *txn.Xact, w *work, ix *Index, key []row.Value) (h
 		if !found || err != nil {
 			return r, false, err
 		}
+		t.chooseStrength(w, r)
 		id := txn.RowLock(t.rel, r.Root)
-		if ix.keysReleased || x.Level() != txn.ReadCommitted || !t.env.Locks.Busy(x.Owner(), id) {
-			err := t.env.Locks.Acquire(x.Owner(), id, txn.Exclusive)
+		if ix.keysReleased || x.Level() != txn.ReadCommitted || !t.env.Locks.Busy(x.Owner(), id, w.lockMode()) {
+			err := t.acquire(x, w, r)
 			return r, err == nil, err
 		}
 		seen := r.Tuple.Xmin()
@@ -132,7 +135,7 @@ func (t *Table) findAndLock(x *txn.Xact, w *work, ix *Index, key []row.Value) (h
 		if found || err != nil {
 			return r, err == nil, err
 		}
-		t.env.Locks.Release(x.Owner(), id, txn.Exclusive)
+		t.env.Locks.Release(x.Owner(), id, w.lockMode())
 	}
 }
 
@@ -189,7 +192,7 @@ func (t *Table) waitWithoutSnapshot(x *txn.Xact, w *work, ix *Index, id txn.Lock
 		self.next.link = &self.next
 	}
 	x.EndStatement()
-	err := t.env.Locks.Acquire(x.Owner(), id, txn.Exclusive)
+	err := t.env.Locks.Acquire(x.Owner(), id, w.lockMode())
 	if !ix.keysReleased {
 		if *self.link = self.next; self.next != nil {
 			self.next.link = self.link
@@ -210,8 +213,12 @@ func (ix *Index) releaseKey() {
 
 // lockLatest locks the row of a visible version and returns its latest version.
 func (t *Table) lockLatest(x *txn.Xact, w *work, r heap.Row) (heap.Row, bool, error) {
-	if err := t.env.Locks.Acquire(x.Owner(), txn.RowLock(t.rel, r.Root), txn.Exclusive); err != nil {
+	t.chooseStrength(w, r)
+	if err := t.acquire(x, w, r); err != nil {
 		return r, false, err
+	}
+	if w.strength == heap.ForKeyShare {
+		return t.followKey(x, w, r)
 	}
 	return t.followUpdates(x, w, r)
 }
@@ -240,15 +247,15 @@ func (t *Table) followUpdates(x *txn.Xact, w *work, r heap.Row) (heap.Row, bool,
 		}
 		if !found {
 			x.Observe(latest.Since)
-			t.env.Locks.Release(x.Owner(), txn.RowLock(t.rel, r.Root), txn.Exclusive)
+			t.releaseRow(x, w, r.Root)
 			return r, false, nil
 		}
 		x.Observe(latest.Tuple.Xmin())
 		if latest.Root == r.Root {
 			return latest, true, nil
 		}
-		t.env.Locks.Release(x.Owner(), txn.RowLock(t.rel, r.Root), txn.Exclusive)
-		if err := t.env.Locks.Acquire(x.Owner(), txn.RowLock(t.rel, latest.Root), txn.Exclusive); err != nil {
+		t.releaseRow(x, w, r.Root)
+		if err := t.acquire(x, w, latest); err != nil {
 			return r, false, err
 		}
 		r = latest

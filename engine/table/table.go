@@ -145,6 +145,7 @@ func (t *Table) index(x *txn.Xact, name string) (*Index, error) {
 
 // work is the memory of one statement, used again by later ones.
 type work struct {
+	intent
 	search []byte
 	tuple  []byte     // of the row that was read
 	fresh  []byte     // of the row that is written
@@ -172,7 +173,7 @@ func (t *Table) take() *work {
 	for len(w.entry) < len(t.indexes) {
 		w.entry = append(w.entry, nil)
 	}
-	w.claims, w.overtaken = w.claims[:0], false
+	w.claims, w.overtaken, w.intent = w.claims[:0], false, intent{}
 	return w
 }
 

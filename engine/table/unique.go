@@ -1,6 +1,7 @@
 package table
 
 import (
+	"errors"
 	"fmt"
 
 	"tornpage/engine/row"
@@ -118,4 +119,35 @@ func hash(entry []byte) uint64 {
 		h = (h ^ uint64(b)) * prime
 	}
 	return h
+}
+
+// AwaitWriters blocks until no other running transaction has inserted, updated or deleted the row
+// with a whole key of a unique index. It takes no lock on the row.
+func (t *Table) AwaitWriters(x *txn.Xact, index string, key []row.Value) error {
+	if err := t.Lock(x, txn.AccessShare); err != nil {
+		return err
+	}
+	ix, err := t.index(x, index)
+	if err != nil {
+		return err
+	}
+	w := t.take()
+	defer t.give(w)
+
+	for {
+		if err := t.lookup(w, ix, key); err != nil {
+			return err
+		}
+		w.fresh = append(w.fresh[:0], w.search...) // judge overwrites w.search
+		wait, err := t.judge(x, w, ix, w.fresh)
+		if errors.Is(err, ErrUnique) {
+			return nil
+		}
+		if wait == 0 {
+			return err
+		}
+		if err := t.env.Locks.WaitEnd(x.Owner(), wait); err != nil {
+			return err
+		}
+	}
 }

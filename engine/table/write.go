@@ -87,19 +87,24 @@ type Set struct {
 // Update changes the row with a whole key of a unique index; false: there is
 // none.
 func (t *Table) Update(x *txn.Xact, index string, key []row.Value, sets []Set) (bool, error) {
-	return t.change(x, index, key, func(w *work, r heap.Row) (heap.Result, error) { return t.update(x, w, r, sets) })
+	return t.change(x, index, key, updating(sets), func(w *work, r heap.Row) (heap.Result, error) { return t.update(x, w, r, sets) })
 }
 
 // Delete removes the row with a whole key of a unique index; false: there is
 // none.
 func (t *Table) Delete(x *txn.Xact, index string, key []row.Value) (bool, error) {
-	return t.change(x, index, key, func(_ *work, r heap.Row) (heap.Result, error) { return t.delete(x, r) })
+	return t.change(x, index, key, deleting, func(_ *work, r heap.Row) (heap.Result, error) { return t.delete(x, r) })
 }
 
 // Modify is Update, or Delete if there are no sets. It first logs the row's lock if another
 // transaction has changed the row meanwhile.
 func (t *Table) Modify(x *txn.Xact, index string, key []row.Value, sets []Set) (bool, error) {
-	return t.change(x, index, key, func(w *work, r heap.Row) (heap.Result, error) {
+	why := deleting
+	if len(sets) > 0 {
+		why = updating(sets)
+	}
+	why.isSQL = true
+	return t.change(x, index, key, why, func(w *work, r heap.Row) (heap.Result, error) {
 		if res, err := t.logLockIfOvertaken(x, w, r); res != heap.Done || err != nil {
 			return res, err
 		}
@@ -126,8 +131,8 @@ func (t *Table) IsUniqueKey(x *txn.Xact, index string, key []row.Value) bool {
 // GetLocked locks the row with a whole key of a unique index, and hands its
 // latest version to emit (SELECT FOR UPDATE).
 func (t *Table) GetLocked(x *txn.Xact, index string, key []row.Value, emit Emit) error {
-	_, err := t.change(x, index, key, func(w *work, r heap.Row) (heap.Result, error) {
-		res, err := t.heap.Lock(x, r.TID)
+	_, err := t.change(x, index, key, intent{strength: heap.ForUpdate}, func(w *work, r heap.Row) (heap.Result, error) {
+		res, err := t.heap.Lock(x, r.TID, heap.ForUpdate)
 		if res == heap.Done && err == nil {
 			err = t.emit(w, r, nil, emit)
 		}
@@ -154,6 +159,10 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 			return heap.Done, err
 		}
 	}
+	kind, err := t.lockForUpdateKind(x, w, r, sets)
+	if err != nil {
+		return heap.Done, err
+	}
 	same := func(ix *Index) bool { return ix.key.Same(w.values, w.want) }
 	hot := true
 	for _, ix := range t.indexes {
@@ -163,7 +172,9 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 		}
 	}
 	defer t.release(x, w)
-	if !hot {
+	if hot {
+		kind |= heap.KeepsIndexes
+	} else {
 		t.entries(w, w.want)
 		if err := t.claimKeys(x, w, same); err != nil {
 			return heap.Done, err
@@ -177,8 +188,11 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 		w.fresh = t.schema.AppendTuple(w.fresh[:0], xid, w.want)
 	}
 	t.env.Locks.NoteUpdate(txn.RowLock(t.rel, r.Root), xid)
-	res, tid, wasHot, err := t.heap.Update(x, r.TID, w.fresh, hot)
+	res, tid, wasHot, err := t.heap.Update(x, r.TID, w.fresh, kind)
 	if err != nil || res != heap.Done || wasHot {
+		return res, err
+	}
+	if err := t.env.Locks.MoveRow(x.Owner(), txn.RowLock(t.rel, r.Root), txn.RowLock(t.rel, tid)); err != nil {
 		return res, err
 	}
 	if hot { // but there was no room on the page

@@ -147,5 +147,8 @@ func edge(w, blocker *Owner) Wait {
 			e.Queued = false
 		}
 	}
+	if e.ID.Kind == KindRow {
+		e.Mode = min(e.Mode, Exclusive) // a message calls both exclusive modes of a row the same
+	}
 	return e
 }

@@ -87,6 +87,8 @@
 //   - Which transaction of a cycle is refused, other than that it is the one
 //     that would close it.
 //   - That a request for a table lock is never passed: see Acquire.
+//   - That a lock ForKeyShare delays only its own row. It stays on the place
+//     that an update has moved the row from, which another row may come to take.
 //   - That memory is bounded by what runs now: the end of each XID is kept for
 //     as long as some snapshot is older, at 16 bytes an XID (see Horizon).
 //
@@ -102,7 +104,8 @@
 //     since snapshots are ordered, what the oldest sees committed all see.
 //   - Row locks are in the lock table, one entry a row version, and die with
 //     the process. PostgreSQL keeps them in tuple headers, since its shared
-//     memory is fixed; here LocksPerOwner bounds them instead.
+//     memory is fixed; here LocksPerOwner bounds them instead. Several holders
+//     of one row therefore need no multixact.
 //   - Deadlocks are looked for at once and not after deadlock_timeout: a run
 //     has no timer that could hide a lost wake-up, and the victim does not
 //     depend on speed. A queue is never reordered to avoid one, as PostgreSQL
@@ -117,6 +120,6 @@
 //
 // Reading route: manager.go, window.go, snapshot.go, memo.go, xact.go,
 // savepoint.go, queue.go, onwake.go, lockid.go, owner.go, locktable.go, lockwait.go,
-// race.go, deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
+// rowlock.go, race.go, deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
 // back, locks.go the thin table alone.
 package txn

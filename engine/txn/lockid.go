@@ -75,15 +75,15 @@ func (k LockKind) event() host.WaitEvent {
 // PostgreSQL's (lockdefs.h, lock.c: LockConflicts).
 type Mode uint8
 
-// The modes. Rows and keys are locked in Share or Exclusive only.
+// The modes. Keys are locked in Share or Exclusive only; rowlock.go has the modes of rows.
 const (
 	AccessShare          Mode = iota + 1 // reads a table
 	RowShare                             // locks rows of it
 	RowExclusive                         // writes rows of it
 	ShareUpdateExclusive                 // vacuums it
-	Share                                // builds an index on it; reads a row that must stay
+	Share                                // builds an index on it
 	ShareRowExclusive
-	Exclusive       // changes a row; of a table: keeps all but readers out
+	Exclusive       // keeps all but readers out
 	AccessExclusive // drops or truncates a table
 )
 
@@ -97,15 +97,19 @@ func (m Mode) set() modes { return 1 << m }
 
 const (
 	tableModes modes = 1<<modeSlots - 1<<AccessShare
-	rowModes   modes = 1<<Share | 1<<Exclusive
+	rowModes   modes = 1<<ForKeyShare | 1<<ForShare | 1<<ForNoKeyUpdate | 1<<ForUpdate
+	keyModes   modes = 1<<Share | 1<<Exclusive
 )
 
 // modes are those that locks of the kind are taken in.
 func (k LockKind) modes() modes {
-	if k == KindTable {
+	switch k {
+	case KindTable:
 		return tableModes
+	case KindRow:
+		return rowModes
 	}
-	return rowModes
+	return keyModes
 }
 
 // conflicts has, for each mode, those that nobody else may hold meanwhile.

@@ -114,7 +114,11 @@ func (n *naive) acquire(owner int, id LockID, mode Mode) string {
 		}
 	}
 	w := naiveWait{owner: owner, id: id, mode: mode}
-	if len(n.blockers(w, n.waits[:at])) == 0 {
+	ahead := n.waits[:at]
+	if id.Kind == KindRow { // only holders make a new request wait
+		ahead = nil
+	}
+	if len(n.blockers(w, ahead)) == 0 {
 		n.holds = append(n.holds, naiveHold{owner: owner, count: 1, id: id, mode: mode})
 		return "granted"
 	}
@@ -273,6 +277,8 @@ func (r *lockRun) step(t *rapid.T) {
 	m := rapid.SampledFrom([]Mode{Share, Exclusive}).Draw(t, "mode")
 	if id.Kind == KindTable {
 		m = rapid.SampledFrom([]Mode{1, 2, 3, 4, 5, 6, 7, 8}).Draw(t, "table mode")
+	} else if id.Kind == KindRow {
+		m = rapid.SampledFrom([]Mode{ForKeyShare, ForShare, ForNoKeyUpdate, ForUpdate}).Draw(t, "row mode")
 	}
 	switch rapid.SampledFrom([]string{"acquire", "acquire", "acquire", "acquire", "acquire", "acquire", "try", "give-up", "begin", "wait"}).Draw(t, "step") {
 	case "acquire":

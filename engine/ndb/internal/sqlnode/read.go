@@ -55,7 +55,7 @@ func (s *session) read(t *proto.Schema, st *db.Stmt, out *db.Results) (err error
 		err = db.Errorf(db.CodeNotSupported, "use a plain FOR UPDATE, or another design", "NOWAIT or SKIP LOCKED on ndb")
 	case key == nil:
 		err = s.readRange(t, st, out)
-	case st.ForUpdate:
+	case st.ForUpdate || st.Snapshot == db.SettledSnapshot:
 		err = s.readRow(t, proto.Lock, key, st, out)
 	default:
 		err = s.readRow(t, proto.Read, key, st, out)

@@ -189,5 +189,6 @@ func (r *relay) answerBatch(msg []byte) ([]byte, error) {
 }
 
 func (r *relay) cacheable(stmt *db.Stmt) bool {
-	return (stmt.Kind == db.Get || stmt.Kind == db.Scan) && !stmt.ForUpdate && !r.cache.UnsafeTables.Contains(stmt.Table)
+	mayWait := stmt.ForUpdate || stmt.Snapshot == db.SettledSnapshot
+	return (stmt.Kind == db.Get || stmt.Kind == db.Scan) && !mayWait && !r.cache.UnsafeTables.Contains(stmt.Table)
 }

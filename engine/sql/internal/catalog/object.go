@@ -205,6 +205,13 @@ func (o *Object) KeyColumns(index *Index) (names []string) {
 	return names
 }
 
+// IsKeyColumn reports whether a column is in an index that a foreign key could refer to.
+func (o *Object) IsKeyColumn(column int) bool {
+	return slices.ContainsFunc(o.Indexes, func(index Index) bool {
+		return index.Unique && slices.ContainsFunc(index.Columns, func(c row.IndexColumn) bool { return c.Column == column })
+	})
+}
+
 // Resources returns the names of a table's storage and sequences.
 func (o *Object) Resources() []string {
 	names := []string{o.Storage}

@@ -22,9 +22,10 @@ type foreignKey struct {
 	childColumns, parentColumns []int
 	childTypes, parentTypes     []types.Type
 
-	lockParent, findParent, findChild string
-	deleteChildren, clearChildren     string
-	updateChildren                    string // takes the old key, then the new one
+	lockParent, findParent        string
+	lockChild, findChild          string
+	deleteChildren, clearChildren string
+	updateChildren                string // takes the old key, then the new one
 }
 
 func (c *Context) foreignKey(child *catalog.Object, def catalog.ForeignKey) *foreignKey {
@@ -47,8 +48,9 @@ func (c *Context) foreignKey(child *catalog.Object, def catalog.ForeignKey) *for
 	comment := fmt.Sprintf("/* %d %d */ ", k.childTypes, k.parentTypes)
 	table, where := child.QualifiedName(), " WHERE "+strings.Join(inChild, " AND ")
 	k.findParent = comment + "SELECT FROM " + k.parent.QualifiedName() + " WHERE " + strings.Join(inParent, " AND ")
-	k.lockParent = k.findParent + " FOR UPDATE"
+	k.lockParent = k.findParent + " FOR KEY SHARE"
 	k.findChild = comment + "SELECT FROM " + table + where + " LIMIT 1"
+	k.lockChild = k.findChild + " FOR KEY SHARE"
 	k.deleteChildren = comment + "DELETE FROM " + table + where
 	k.clearChildren = comment + "UPDATE " + table + " SET " + strings.Join(toNull, ", ") + where
 	k.updateChildren = comment + "UPDATE " + table + " SET " + strings.Join(toNewKey, ", ") + where
@@ -132,7 +134,14 @@ func (k *foreignKey) parentChanged(x *execution, c change) {
 // requireNoOrphans fails if a child refers to a removed key. With NO ACTION, another parent may have the key now.
 func (k *foreignKey) requireNoOrphans(x *execution, key []row.Value, action catalog.Action) {
 	exists := func(text string) bool { return x.runInternal(text, k.parentTypes, key, db.LatestSnapshot) > 0 }
-	if exists(k.findChild) && (action == catalog.Restrict || !exists(k.findParent)) {
+	orphaned := func() bool { return exists(k.findChild) && (action == catalog.Restrict || !exists(k.findParent)) }
+	if !orphaned() {
+		return
+	}
+
+	// Another transaction may be removing the children. Wait for it, and look again.
+	x.runInternal(k.lockChild, k.parentTypes, key, db.DefaultSnapshot)
+	if orphaned() {
 		e := k.violation("update or delete", k.parent)
 		e.Detail = fmt.Sprintf("Key %s is still referenced from table %q.", formatKey(x.Zone, k.ParentColumns, k.parentTypes, key), k.child.Name)
 		x.Check(e)

@@ -16,7 +16,8 @@ func (b *binder) planSelect(s *selection) *relation {
 	var n *node
 	var sc *scan
 	if s.from.table != nil && !s.grouped && (s.locking || s.order != nil || s.limit != nil) {
-		sc = b.planScan(s.from, s.where, scanOptions{order: s.order, locking: s.locking, limited: s.limit != nil, waitPolicy: s.waitPolicy})
+		sc = b.planScan(s.from, s.where, scanOptions{order: s.order, locking: s.locking, limited: s.limit != nil,
+			strength: lockStrengths[s.strength], waitPolicy: s.waitPolicy})
 		n = sc.node()
 	} else {
 		n = b.planSource(s.from, s.where, correlated)

@@ -22,6 +22,9 @@ type scanOptions struct {
 	// and logs no lock for that, unless it has to check a row again.
 	changing   bool
 	waitPolicy ast.LockWaitPolicy // for a row that another transaction has locked
+	strength   db.LockStrength
+	// changesKey, if set, reports that the row in the slots needs LockUpdate instead.
+	changesKey func(*execution) bool
 }
 
 // scan reads a table. The backend narrows the rows by index ranges and simple
@@ -199,7 +202,10 @@ func (s *scan) address(x *execution, st *db.Stmt) bool {
 // lock locks the row in the slots and loads its latest version. It reports whether
 // the row still exists and satisfies the conditions, and whether it has changed.
 func (s *scan) lock(x *execution) (found, changed bool) {
-	st := db.Stmt{Kind: db.Get, ForUpdate: true, WithRowID: true, LogLockIfChanged: s.changing}
+	st := db.Stmt{Kind: db.Get, ForUpdate: true, WithRowID: true, LogLockIfChanged: s.changing, Strength: s.strength}
+	if s.changesKey != nil && s.changesKey(x) {
+		st.Strength = db.LockUpdate
+	}
 	st.NoWait = s.waitPolicy == ast.LockWaitPolicy_LockWaitError
 	st.SkipLocked = s.waitPolicy == ast.LockWaitPolicy_LockWaitSkip
 	if !x.Check(x.Interrupted()) || !s.address(x, &st) {

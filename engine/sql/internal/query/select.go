@@ -8,6 +8,7 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"tornpage/engine/db"
 	"tornpage/engine/sql/internal/catalog"
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/syntax"
@@ -37,6 +38,7 @@ type selection struct {
 	order                      []sortKey
 	limit, offset              *expr
 	grouped, distinct, locking bool
+	strength                   ast.LockClauseStrength
 	waitPolicy                 ast.LockWaitPolicy
 }
 
@@ -237,19 +239,22 @@ func (b *binder) rowCount(s *selection, n *ast.Node, clause string) *expr {
 	return e
 }
 
+var lockStrengths = map[ast.LockClauseStrength]db.LockStrength{
+	ast.LockClauseStrength_LCS_FORKEYSHARE: db.LockKeyShare, ast.LockClauseStrength_LCS_FORSHARE: db.LockShare,
+	ast.LockClauseStrength_LCS_FORNOKEYUPDATE: db.LockNoKeyUpdate, ast.LockClauseStrength_LCS_FORUPDATE: db.LockUpdate,
+}
+
 func (b *binder) locking(s *selection, clauses []*ast.Node) {
 	for _, item := range clauses {
 		clause := item.GetLockingClause()
 		b.Use(clause, "Strength", "WaitPolicy")
-		switch {
-		case clause.Strength < ast.LockClauseStrength_LCS_FORNOKEYUPDATE:
-			b.Unsupported("FOR SHARE")
-		case s.from.table == nil || s.grouped || s.distinct:
-			b.Unsupported("FOR UPDATE with a join, view, aggregate or DISTINCT")
-		default:
+		if s.from.table == nil || s.grouped || s.distinct {
+			b.Unsupported("FOR UPDATE or FOR SHARE with a join, view, aggregate or DISTINCT")
+		} else {
 			b.Check(b.names.Require(s.from.table, catalog.Update))
 		}
 		s.locking, b.plan.Locking = true, true
+		s.strength = max(s.strength, clause.Strength)
 		s.waitPolicy = max(s.waitPolicy, clause.WaitPolicy) // NOWAIT overrides SKIP LOCKED
 	}
 }

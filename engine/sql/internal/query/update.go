@@ -50,7 +50,11 @@ func (b *binder) modify(m *modification, label string, name *ast.RangeVar, where
 		return
 	}
 	// PostgreSQL does log a lock on each row that a BEFORE trigger gets.
-	m.scan = b.planScan(target, conditions, scanOptions{locking: true, changing: len(m.before) == 0})
+	options := scanOptions{locking: true, changing: len(m.before) == 0}
+	if m.kind == db.Update {
+		options.strength, options.changesKey = db.LockNoKeyUpdate, m.changesKey
+	}
+	m.scan = b.planScan(target, conditions, options)
 	rows := m.scan.node()
 	locked := projectNode(lockNode(rows, m.scan, nil, span{}), m.values, m.assigned)
 	saved := span{target.slots.from, m.assigned.to}
@@ -87,6 +91,21 @@ func (m *modification) skipUnaffectedKeys() {
 	assigned := func(column int) bool { return len(m.before) > 0 || slices.Contains(m.columns, column) }
 	m.parents = slices.DeleteFunc(m.parents, func(k *foreignKey) bool { return !slices.ContainsFunc(k.childColumns, assigned) })
 	m.children = slices.DeleteFunc(m.children, func(k *foreignKey) bool { return !slices.ContainsFunc(k.parentColumns, assigned) })
+}
+
+// changesKey reports whether the UPDATE gives the row in the slots another key. Like PostgreSQL, it
+// assumes so for any assignment to a key if it cannot tell the new value before the row is locked.
+func (m *modification) changesKey(x *execution) bool {
+	for i, column := range m.columns {
+		if !m.table.IsKeyColumn(column) {
+			continue
+		}
+		value := m.values[i]
+		if len(m.before) > 0 || value.volatile || !identical(value.eval(x), x.slots[m.scan.slots.from+column]) {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *modification) write(x *execution, emit func() bool) bool {

@@ -54,6 +54,9 @@ func (b *binder) onConflict(w *writer, target *source, name *ast.RangeVar, n *as
 	m.assigned = b.allocate(len(n.TargetList))
 	b.assignments(m, n.TargetList)
 	u.update, u.where = m, b.conditions(n.WhereClause, "WHERE")
+	if !slices.ContainsFunc(m.columns, w.table.IsKeyColumn) {
+		u.existing.strength = db.LockNoKeyUpdate
+	}
 	return u
 }
 
@@ -127,7 +130,10 @@ func (u *upsert) findConflict(x *execution, values []row.Value, lock bool) *cata
 			continue
 		}
 		get := func(snapshot db.SnapshotMode, lock bool) (found []row.Value) {
-			st := db.Stmt{Kind: db.Get, Table: u.inserter.table.Storage, Index: index.Name, Key: key, Snapshot: snapshot, ForUpdate: lock, WithRowID: true}
+			st := db.Stmt{Kind: db.Get, Table: u.inserter.table.Storage, Index: index.Name, Key: key, Snapshot: snapshot, WithRowID: true}
+			if lock {
+				st.ForUpdate, st.Strength = true, u.existing.strength
+			}
 			x.Check(x.Conn.Scan(st, func(values []row.Value) bool {
 				found = values
 				return false
@@ -135,7 +141,11 @@ func (u *upsert) findConflict(x *execution, values []row.Value, lock bool) *cata
 			return found
 		}
 		repeatable := x.Level == db.RepeatableRead
-		latest := get(db.LatestSnapshot, lock && !repeatable)
+		snapshot := db.LatestSnapshot
+		if u.update == nil || repeatable { // without a lock, nothing else waits for a transaction that is deleting the row
+			snapshot = db.SettledSnapshot
+		}
+		latest := get(snapshot, lock && !repeatable)
 		if latest == nil {
 			continue
 		}

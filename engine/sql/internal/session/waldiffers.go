@@ -27,6 +27,8 @@ func (s services) NoteWrite(table *catalog.Object) {
 		e.walDiffers("table %s has rows of over 2 kB, which PostgreSQL compresses or moves to TOAST", table.Name)
 	case oversizedKeys:
 		e.walDiffers("table %s has indexed values of over 510 bytes, which PostgreSQL compresses", table.Name)
+	case e.cfg.WAL != nil && e.cfg.WAL.WAL().SharedRowLocks > 0:
+		e.cfg.WALDiffers("transactions lock one row at the same time, as for a foreign key, and PostgreSQL then logs multixacts")
 	}
 }
 

@@ -206,7 +206,7 @@ const (
 func (c *Conn) Scan(st db.Stmt, visit func(values []row.Value) bool) error {
 	for st.Limit = cmp.Or(st.Limit, firstPartRows); ; st.Limit = min(4*st.Limit, maxPartRows) {
 		switch {
-		case st.Snapshot == db.LatestSnapshot:
+		case st.Snapshot >= db.LatestSnapshot:
 		case c.holding:
 			st.Snapshot = db.ReuseSnapshot
 		default:

@@ -7,8 +7,7 @@ select sum(v order by id) from t --> ERROR 0A000 ORDER BY in an aggregate is not
 select v from t group by rollup (v) --> ERROR 0A000 GROUPING SETS, ROLLUP or CUBE is not supported
 select * from t order by v using < --> ERROR 0A000 ORDER BY USING is not supported
 select * from t order by v fetch first 1 row with ties --> ERROR 0A000 WITH TIES is not supported
-select * from t for share --> ERROR 0A000 FOR SHARE is not supported
-select * from t for share skip locked --> ERROR 0A000 FOR SHARE is not supported
+select * from t, t u for share --> ERROR 0A000 FOR UPDATE or FOR SHARE with a join, view, aggregate or DISTINCT is not supported
 select * from t tablesample system (1) --> ERROR 0A000 TABLESAMPLE is not supported
 select * from t a full join t b on true --> ERROR 0A000 FULL JOIN is not supported
 select * from t a natural join t b --> ERROR 0A000 NATURAL JOIN is not supported
