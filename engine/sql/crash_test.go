@@ -116,6 +116,38 @@ func TestSequenceValuesNeverRepeatAfterCrash(t *testing.T) {
 	})
 }
 
+func TestOnlyUncommittedSequenceValuesRepeatAfterCrash(t *testing.T) {
+	const draw = "begin; select max(nextval('s')) from generate_series(1, 40)"
+	for _, c := range []struct {
+		name, own, other string
+		closes           bool
+		next             string
+	}{
+		{name: "open transaction", next: "(1)"},
+		{name: "read in another session", other: "table t", next: "(1)"},
+		{name: "commit without a write", own: "commit", next: "(97)"},
+		{name: "write in another session", other: "insert into t values (1)", next: "(97)"},
+		{name: "clean shutdown", closes: true, next: "(97)"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			simulate(t, func(m host.Machine, database *compute.Engine) {
+				crashing := singleNode(m, database)
+				s := connect(t, crashing)
+				mustRun(t, s, "create sequence s; create table t (n int)")
+				require.Equal(t, "(40)", mustRun(t, s, draw))
+
+				mustRun(t, s, c.own)
+				mustRun(t, connect(t, crashing), c.other)
+				if c.closes {
+					s.Close()
+				}
+
+				require.Equal(t, c.next, mustRun(t, connect(t, singleNode(m, database)), "select nextval('s')"))
+			})
+		})
+	}
+}
+
 func TestBootstrapResumesAfterCrash(t *testing.T) {
 	for calls := range 6 {
 		simulate(t, func(m host.Machine, database *compute.Engine) {

@@ -103,6 +103,7 @@ func (d *driver) serve(m host.Machine, backend db.Backend) {
 			d.env.InitTime = max(d.env.InitTime, m.Now()-start)
 		} else {
 			d.recoveries++
+			d.history.Restarts = append(d.history.Restarts, d.env.Recorder.Stamp())
 		}
 		if err != nil {
 			d.fatal = err

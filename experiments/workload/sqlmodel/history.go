@@ -18,6 +18,8 @@ type History struct {
 	// Rollbacks are the losses that the database is allowed. Tokens has the commit LSNs that are known, by transaction ID.
 	Rollbacks checkers.Rollbacks
 	Tokens    map[int64]page.LSN
+	// Restarts are the times at which a later writer began to accept clients.
+	Restarts []int64
 
 	transactions []*Transaction
 }
@@ -144,9 +146,11 @@ func (r *replay) boundCommits() *Violation {
 
 // checkSequence verifies that nextval returns no value twice. A database that loses
 // commits may repeat the values of transactions that did not survive, and a restored one
-// those of the commits that it lacks.
+// those of the commits that it lacks. As in PostgreSQL, a new writer may also repeat the
+// values of transaction blocks that have not committed.
 func (r *replay) checkSequence() *Violation {
 	first := map[string]*Transaction{}
+	drawn := map[string]*Step{}
 	for _, t := range r.transactions {
 		for _, step := range t.Steps {
 			if !step.nextval || len(step.Rows) == 0 || r.position[t] == 0 && t.restored == nil && r.mayShowLoss(t, step) {
@@ -155,13 +159,23 @@ func (r *replay) checkSequence() *Violation {
 			switch value := step.Rows[0][0]; {
 			case t.restored != nil && (r.position[first[value]] == 0 || r.position[first[value]] > t.restored.to):
 			case first[value] == nil:
-				first[value] = t
+				first[value], drawn[value] = t, step
+			case r.forgottenBefore(t, step, drawn[value]):
+			case r.forgottenBefore(first[value], drawn[value], step):
+				first[value], drawn[value] = t, step
 			default:
 				return &Violation{fmt.Sprintf("%s: nextval('ids') returned %s, which %s had got too", t.Name, value, first[value].Name), t, step}
 			}
 		}
 	}
 	return nil
+}
+
+// forgottenBefore reports whether a restart may have forgotten the value that t has drawn, before a later call of nextval.
+func (r *replay) forgottenBefore(t *Transaction, drawn, later *Step) bool {
+	last := t.Steps[len(t.Steps)-1]
+	committed := r.position[t] > 0 || t.implicit || last.Statement == commitStatement && last.Tag == "COMMIT"
+	return !committed && slices.ContainsFunc(r.Restarts, func(at int64) bool { return drawn.Call < at && at < later.Return })
 }
 
 // maxReportedSteps limits a report of a plan that was not shrunk.

@@ -15,8 +15,8 @@ import (
 // SequenceOptions is the part of an Object that only sequences have.
 //
 // The state of a sequence is one counter in resourcesTable: the value before the next
-// unreserved one. A process commits a block of values before it hands out any, so no
-// value repeats after a crash. Arithmetic on counters wraps around.
+// unreserved one. A process commits a block of values before any transaction that has one of
+// them commits, so no committed value repeats after a crash. Arithmetic on counters wraps around.
 type SequenceOptions struct {
 	Type                       types.Type
 	Start, Increment, Min, Max int64
@@ -73,8 +73,12 @@ func (r Resolver) RelationByText(text string) (*Object, error) {
 // Block is a run of reserved values of a sequence.
 type Block struct{ Next, Count int64 }
 
-// blockAfter returns up to count values that follow a counter. It stops at the sequence's limit.
-func (s *SequenceOptions) blockAfter(counter, count int64) Block {
+// Last returns the last value of a block of a sequence, even if the block is used up.
+func (b Block) Last(sequence *Object) int64 { return b.Next + (b.Count-1)*sequence.Sequence.Increment }
+
+// BlockAfter returns up to count values that follow a counter. It stops at the sequence's limit.
+func BlockAfter(sequence *Object, counter, count int64) (Block, error) {
+	s := sequence.Sequence
 	first, end, step := s.Min, s.Max, uint64(s.Increment)
 	if s.Increment < 0 {
 		first, end, step = s.Max, s.Min, -step
@@ -82,12 +86,12 @@ func (s *SequenceOptions) blockAfter(counter, count int64) Block {
 	next := counter + s.Increment
 	if next < s.Min || next > s.Max {
 		if !s.Cycle {
-			return Block{}
+			return Block{}, pgerr.New(pgerr.SequenceExhausted, "nextval: sequence %q has no value left between %d and %d", sequence.Name, s.Min, s.Max)
 		}
 		next = first
 	}
 	further := uint64(max(next, end)-min(next, end)) / step
-	return Block{next, int64(min(further, uint64(count-1))) + 1}
+	return Block{next, int64(min(further, uint64(count-1))) + 1}, nil
 }
 
 // Reserve commits up to count further values of a sequence. Conn must be outside a transaction.
@@ -111,12 +115,11 @@ func reserve(conn *store.Conn, sequence *Object, count, guess int64) (Block, err
 	if err != nil {
 		return Block{}, err
 	}
-	s := sequence.Sequence
-	block := s.blockAfter(counter-guess, count)
-	if block.Count == 0 {
-		return block, pgerr.New(pgerr.SequenceExhausted, "nextval: sequence %q has no value left between %d and %d", sequence.Name, s.Min, s.Max)
+	block, err := BlockAfter(sequence, counter-guess, count)
+	if err != nil {
+		return Block{}, err
 	}
-	if last := block.Next + (block.Count-1)*s.Increment; last != counter {
+	if last := block.Last(sequence); last != counter {
 		if err := SetCounter(conn, sequence, last); err != nil {
 			return Block{}, err
 		}

@@ -19,7 +19,7 @@ import (
 type Config struct {
 	// Connect opens a backend session. A Session uses a second one for DDL and sequences.
 	Connect func() (store.Backend, error)
-	// SingleNode promises that no other Engine runs DDL once this one has a session.
+	// SingleNode promises that no other Engine runs DDL or advances a sequence once this one has a session.
 	// It saves a read of the catalog version in most statements.
 	SingleNode bool
 	// FillRandom generates the random bits of UUIDs. The default is the machine's seeded stream.
@@ -68,6 +68,7 @@ type Engine struct {
 	loadedEpoch uint64           // in which the load of catalog began
 
 	sequences   map[string]*sequence
+	unsaved     []*sequence     // those whose stored counter lags behind
 	tempSchemas map[string]bool // of open sessions
 	builders    int             // sessions that may have a pending index
 	recovering  bool

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"slices"
+
 	"tornpage/engine/host"
 	"tornpage/engine/sql/internal/catalog"
 	"tornpage/engine/sql/internal/store"
@@ -11,6 +13,9 @@ type sequence struct {
 	catalog.Block
 	latch     host.Latch
 	blockSize int64
+	// unsaved is the sequence's definition while the stored counter does not cover the block. Like
+	// PostgreSQL's unflushed WAL record, such a block is lost in a crash, and its values come again.
+	unsaved *catalog.Object
 }
 
 const minSequenceBlock, maxSequenceBlock = 32, 4096
@@ -32,9 +37,10 @@ func (s *Session) withSequence(o *catalog.Object, use func(*sequence, *store.Con
 }
 
 func (s services) NextValue(o *catalog.Object) (value int64, err error) {
+	s.tx.usedSequence = true
 	err = s.withSequence(o, func(seq *sequence, conn *store.Conn) error {
 		if seq.Count == 0 {
-			block, err := catalog.Reserve(conn, o, seq.blockSize)
+			block, err := s.nextBlock(seq, o)
 			if err != nil {
 				return err
 			}
@@ -47,8 +53,70 @@ func (s services) NextValue(o *catalog.Object) (value int64, err error) {
 	return value, err
 }
 
+// nextBlock reserves the values after a block that is used up. Within a transaction block it only
+// notes them, and leaves the write to saveSequences. That needs a process that has the counter to itself.
+func (s *Session) nextBlock(seq *sequence, o *catalog.Object) (block catalog.Block, err error) {
+	e := s.engine
+	isInternal := o.ID == 0 // such as the counter that names tables, whose values are stored at once
+	if !s.tx.explicit || !e.cfg.SingleNode || isInternal {
+		if err := s.save(seq); err != nil {
+			return block, err
+		}
+		return catalog.Reserve(s.side, o, seq.blockSize)
+	}
+
+	var counter int64
+	if seq.unsaved != nil {
+		counter = seq.Last(seq.unsaved)
+	} else if counter, err = catalog.ReadCounter(s.side, o); err != nil {
+		return block, err
+	}
+	if block, err = catalog.BlockAfter(o, counter, seq.blockSize); err != nil {
+		return block, err
+	}
+
+	if seq.unsaved == nil {
+		e.unsaved = append(e.unsaved, seq)
+	}
+	seq.unsaved = o
+	return block, nil
+}
+
+// save commits the counter of a sequence whose latch is held, unless it covers the block already.
+func (s *Session) save(seq *sequence) error {
+	if seq.unsaved == nil {
+		return nil
+	}
+	if err := catalog.SetCounter(s.side, seq.unsaved, seq.Last(seq.unsaved)); err != nil {
+		return err
+	}
+	seq.unsaved = nil
+	s.engine.unsaved = slices.DeleteFunc(s.engine.unsaved, func(other *sequence) bool { return other == seq })
+	return nil
+}
+
+// saveSequences precedes a commit. It saves the blocks of all sessions, because
+// in PostgreSQL the commit would flush their WAL records too.
+func (s *Session) saveSequences() error {
+	for _, seq := range slices.Clone(s.engine.unsaved) {
+		if err := s.openSide(); err != nil {
+			return err
+		}
+		seq.latch.Lock()
+		err := s.save(seq)
+		seq.latch.Unlock()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (s services) SetLastValue(o *catalog.Object, last int64) error {
 	return s.withSequence(o, func(seq *sequence, conn *store.Conn) error {
+		if err := s.save(seq); err != nil {
+			return err
+		}
 		seq.Count, seq.blockSize = 0, minSequenceBlock
 		return catalog.SetCounter(conn, o, last)
 	})
@@ -56,9 +124,12 @@ func (s services) SetLastValue(o *catalog.Object, last int64) error {
 
 func (s services) LastValue(o *catalog.Object) (last int64, err error) {
 	err = s.withSequence(o, func(seq *sequence, conn *store.Conn) (err error) {
+		if err := s.save(seq); err != nil {
+			return err
+		}
 		last, err = catalog.ReadCounter(conn, o)
-		if step := o.Sequence.Increment; last == seq.Next+(seq.Count-1)*step { // no other process has reserved since
-			last = seq.Next - step
+		if last == seq.Last(o) { // no other process has reserved since
+			last = seq.Next - o.Sequence.Increment
 		}
 		return err
 	})

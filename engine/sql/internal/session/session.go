@@ -117,6 +117,9 @@ func (s *Session) open(user string, parameters map[string]string) error {
 // Close rolls back and drops temporary tables. It blocks.
 func (s *Session) Close() {
 	s.rollback()
+	if err := s.saveSequences(); err != nil { // a clean shutdown repeats no value
+		s.engine.m.Logf("sql: uncommitted values of sequences may repeat: %v", err)
+	}
 	if err := s.dropTempTables(); err != nil {
 		s.engine.m.Logf("sql: temporary tables remain until the next connection: %v", err)
 	}

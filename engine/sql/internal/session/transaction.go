@@ -27,6 +27,7 @@ type transaction struct {
 
 	triesToWrite    bool // it has a write, even one that failed before it had a plan
 	hasWritten      bool
+	usedSequence    bool
 	hasSnapshot     bool
 	snapshotVersion int64 // of the catalog, as a repeatable read snapshot sees it
 
@@ -154,7 +155,11 @@ func (s *Session) SyncWithNotices(out Output) error {
 }
 
 func (s *Session) commit() error {
-	if err := s.runDeferredChecks(); err != nil {
+	err := s.runDeferredChecks()
+	if err == nil && (s.tx.hasWritten || s.tx.usedSequence) {
+		err = s.saveSequences()
+	}
+	if err != nil {
 		s.rollback()
 		return err
 	}
