@@ -242,7 +242,7 @@ func (s *Session) keepTable(t *table.Table) error {
 
 // readOnly refuses what a replica cannot do.
 func readOnly(st *db.Stmt) *db.Error {
-	if !st.Kind.Writes() && st.Kind != db.Vacuum && st.Kind != db.Check && !st.ForUpdate {
+	if !st.Kind.Writes() && st.Kind != db.Vacuum && st.Kind != db.Check && !st.ForUpdate || st.Kind.Advisory() {
 		return nil
 	}
 	what := st.Kind.String()

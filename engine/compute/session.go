@@ -17,6 +17,7 @@ type Session struct {
 	e         *Engine
 	x         *txn.Xact // nil: none
 	ending    *txn.Xact // the former x, while it commits and still holds its locks
+	between   *txn.Xact // the former x, if the session holds advisory locks through it
 	inDDL     bool      // it runs a statement that commits by itself
 	block     bool      // x was begun by Begin
 	failed    bool      // a statement of the block has failed
@@ -55,7 +56,7 @@ func (s *Session) Interrupt() {
 
 // LockOwner returns the owner of the open transaction's locks, or nil.
 func (s *Session) LockOwner() *txn.Owner {
-	if x := cmp.Or(s.x, s.ending); x != nil {
+	if x := cmp.Or(s.x, s.ending, s.between); x != nil {
 		return x.Owner()
 	}
 	return nil
@@ -68,6 +69,9 @@ func (s *Session) Close() {
 		s.end(false)
 	}
 	s.block, s.failed = false, false
+	if s.between != nil {
+		s.e.lockTable.ReleaseSessionLocks(s.between.Owner())
+	}
 	s.e.flushAsync(s.lastAsync)
 }
 
@@ -179,11 +183,9 @@ func (s *Session) within(st *db.Stmt, out *db.Results) error {
 		return err
 	}
 	if s.x == nil {
-		x, err := s.e.txns.Start(txn.ReadCommitted)
-		if err != nil {
+		if err := s.start(txn.ReadCommitted); err != nil {
 			return err
 		}
-		s.x = x
 	}
 	if st.Snapshot != db.ReuseSnapshot || s.x.Snapshot() == nil {
 		s.x.Statement()
@@ -234,6 +236,9 @@ func (s *Session) conflicted() bool {
 func (s *Session) end(commit bool) (o db.Outcome) {
 	x := s.x
 	s.x, s.ending = nil, x
+	if x.Owner().HasSessionLocks() {
+		s.between = x
+	}
 	switch {
 	case s.e.failed != nil:
 		x.Abandon()
@@ -281,12 +286,11 @@ func (s *Session) control(st *db.Stmt, r *db.Result) bool {
 }
 
 func (s *Session) begin(st *db.Stmt, r *db.Result) bool {
-	x, err := s.e.txns.Start(txn.Level(st.Level))
-	if err != nil {
+	if err := s.start(txn.Level(st.Level)); err != nil {
 		r.Fail(errorOf(err))
 		return false
 	}
-	s.x, s.block = x, true
+	s.block = true
 	return true
 }
 

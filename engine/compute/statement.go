@@ -13,6 +13,14 @@ import (
 
 // statement executes a statement on rows.
 func (s *Session) statement(st *db.Stmt, out *db.Results) error {
+	if st.Kind.Advisory() {
+		done, err := s.advisory(st)
+		if done {
+			out.Last().Count = 1
+		}
+		return err
+	}
+
 	t, err := s.e.table(st.Table)
 	if st.Kind == db.LockTable && err != nil {
 		return nil

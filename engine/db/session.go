@@ -2,6 +2,7 @@ package db
 
 import (
 	"errors"
+	"slices"
 
 	"tornpage/engine/host"
 	"tornpage/engine/internal/keepalive"
@@ -89,6 +90,7 @@ func (s *Server) converse(c host.Conn, first []byte) {
 	var batch Batch
 	var results Results
 	var out []byte
+	mayHoldLocks := false // between transactions
 	for msg := first; ; {
 		if err := DecodeBatch(msg, &batch); err != nil {
 			s.corrupt(c, "batch", err)
@@ -112,7 +114,8 @@ func (s *Server) converse(c host.Conn, first []byte) {
 			return // D5
 		}
 		var err error
-		probes.SetIdle(results.State != Idle)
+		mayHoldLocks = mayHoldLocks || slices.ContainsFunc(batch.Stmts, func(st Stmt) bool { return st.ForSession })
+		probes.SetIdle(results.State != Idle || mayHoldLocks)
 		msg, err = in.take(msg)
 		probes.SetIdle(false)
 		if err != nil {

@@ -28,11 +28,18 @@ const (
 	Vacuum                      //
 	Check                       // answers with findings, rows of one text
 	LockTable                   // shared, or exclusive with ForUpdate, until the transaction ends; Count is 0 if there is no such table
+	// AdvisoryLock takes the lock of Key, which is one int8 or two int4s; no Table. It is shared, or exclusive with
+	// ForUpdate. It lasts for the transaction, or with ForSession until it is unlocked or the session ends.
+	// With NoWait it gives up at once. Count is 1 if it has got the lock.
+	AdvisoryLock
+	// AdvisoryUnlock undoes one AdvisoryLock with ForSession, Key and ForUpdate, or all without a Key. Count is 1 if there was one.
+	AdvisoryUnlock
 	kinds
 )
 
 var kindNames = [kinds]string{"?", "begin", "commit", "rollback", "savepoint", "rollback to", "release", "create table",
-	"create index", "drop table", "insert", "get", "update", "delete", "scan", "vacuum", "check", "lock table"}
+	"create index", "drop table", "insert", "get", "update", "delete", "scan", "vacuum", "check", "lock table",
+	"advisory lock", "advisory unlock"}
 
 // String names the statement.
 func (k Kind) String() string {
@@ -51,6 +58,9 @@ func (k Kind) Writes() bool {
 	}
 	return false
 }
+
+// Advisory reports a statement about advisory locks.
+func (k Kind) Advisory() bool { return k == AdvisoryLock || k == AdvisoryUnlock }
 
 // Control reports a statement about transactions.
 func (k Kind) Control() bool { return k >= Begin && k <= Release }
@@ -163,6 +173,8 @@ type Stmt struct {
 	NoWait, SkipLocked bool
 	// Strength weakens the locks of a Get or Scan with ForUpdate.
 	Strength LockStrength
+	// ForSession makes an AdvisoryLock outlast its transaction.
+	ForSession bool
 }
 
 // Reset makes s an empty statement of a kind, and keeps its memory.

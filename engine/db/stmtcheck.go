@@ -50,15 +50,19 @@ const (
 	fSkipLocked
 	fStrength
 	fSnapshotTop // the third bit of SnapshotMode
-	fAll         = fSnapshotTop<<1 - 1
+	fForSession
+	fAll uint32 = math.MaxUint32
 )
 
 var fieldNames = [...]string{"level", "name", "table", "index", "table definition", "index definition", "row", "key", "from", "to",
 	"sets", "limit", "after", "desc", "heap", "for update", "from inclusive", "to inclusive", "columns", "where",
 	"snapshot", "snapshot", "with row ID", "by row ID", "async", "log lock if changed", "confirm", "no wait", "skip locked",
-	"lock strength", "snapshot"}
+	"lock strength", "snapshot", "for session"}
 
-const fRead = fLimit | fAfter | fForUpdate | fColumns | fWhere | fSnapshotLow | fSnapshotHigh | fSnapshotTop | fWithRowID | fStrength
+const (
+	fSnapshot = fSnapshotLow | fSnapshotHigh | fSnapshotTop
+	fRead     = fLimit | fAfter | fForUpdate | fColumns | fWhere | fSnapshot | fWithRowID | fStrength
+)
 
 var kindFields = [kinds]struct{ need, may uint32 }{
 	Begin:       {0, fLevel},
@@ -77,6 +81,9 @@ var kindFields = [kinds]struct{ need, may uint32 }{
 	Vacuum:      {fTable, 0},
 	Check:       {fTable, 0},
 	LockTable:   {fTable, fForUpdate},
+
+	AdvisoryLock:   {fKey, fForUpdate | fForSession | fNoWait | fSnapshot},
+	AdvisoryUnlock: {0, fKey | fForUpdate | fSnapshot},
 }
 
 // fields is which fields of s are not empty.
@@ -85,7 +92,7 @@ func (s *Stmt) fields() (f uint32) {
 		len(s.Row) > 0, len(s.Key) > 0, len(s.From.Key) > 0, len(s.To.Key) > 0, len(s.Sets) > 0, s.Limit != 0, len(s.After) > 0,
 		s.Desc, s.Heap, s.ForUpdate, s.From.Inclusive, s.To.Inclusive, len(s.Columns) > 0, len(s.Where) > 0,
 		s.Snapshot&1 != 0, s.Snapshot&2 != 0, s.WithRowID, s.ByRowID, s.Async, s.LogLockIfChanged, s.Confirm, s.NoWait, s.SkipLocked,
-		s.Strength != 0, s.Snapshot&4 != 0} {
+		s.Strength != 0, s.Snapshot&4 != 0, s.ForSession} {
 		if there {
 			f |= 1 << i
 		}
@@ -121,7 +128,9 @@ func (s *Stmt) Validate() error {
 		return fmt.Errorf("%v with lock strength %d, which needs for update and is at most %d", s.Kind, s.Strength, lockStrengths-1)
 	case s.ByRowID && (len(s.Key) != 1 || f&(fIndex|fAfter) != 0 || s.Kind == Get && !s.ForUpdate):
 		return fmt.Errorf("%v by row ID needs one key value and no index or position, and a get must be for update", s.Kind)
-	case (s.NoWait || s.SkipLocked) && !s.ByRowID:
+	case s.Kind.Advisory() && len(s.Key) > 2:
+		return fmt.Errorf("%v with %d key values, at most 2", s.Kind, len(s.Key))
+	case (s.NoWait || s.SkipLocked) && !s.ByRowID && s.Kind == Get:
 		return fmt.Errorf("%v with no wait or skip locked needs a row ID", s.Kind)
 	case s.Def != nil:
 		return s.Def.Validate()

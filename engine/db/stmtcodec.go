@@ -118,7 +118,7 @@ func (s *Stmt) setFlags(c *codec.Codec, f uint32) {
 	s.Snapshot = SnapshotMode(f/fSnapshotLow&3 | f/fSnapshotTop&1<<2)
 	s.WithRowID, s.ByRowID, s.Async = f&fWithRowID != 0, f&fByRowID != 0, f&fAsync != 0
 	s.LogLockIfChanged, s.Confirm = f&fLogLockIfChanged != 0, f&fConfirm != 0
-	s.NoWait, s.SkipLocked = f&fNoWait != 0, f&fSkipLocked != 0
+	s.NoWait, s.SkipLocked, s.ForSession = f&fNoWait != 0, f&fSkipLocked != 0, f&fForSession != 0
 	if want := s.fields(); want != f {
 		c.Reject("flags of the statement before", uint64(f), uint64(want))
 	}

@@ -157,3 +157,34 @@ func TestStartupParametersThatWouldNotLastAreRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestAdvisoryLocksEndWithTheirSession(t *testing.T) {
+	onEachLayout(t, func(t *testing.T, m host.Machine, open func(string) *sql.Session) {
+		holder, other := open("holder"), open("other")
+		mustRun(t, holder, "select pg_advisory_lock(1), pg_advisory_lock(1); begin; select pg_advisory_xact_lock(1), pg_advisory_lock_shared(2)")
+		require.Equal(t, "(f,f)", mustRun(t, other, "select pg_try_advisory_lock(1), pg_try_advisory_lock(2)"))
+
+		holder.Close()
+		m.Sleep(time.Millisecond)
+		require.Equal(t, "(t,t)", mustRun(t, other, "select pg_try_advisory_lock(1), pg_try_advisory_lock(2)"))
+	})
+}
+
+func TestSessionLockJoinsDeadlockDetection(t *testing.T) {
+	onEachLayout(t, func(t *testing.T, m host.Machine, open func(string) *sql.Session) {
+		a, b := open("a"), open("b")
+		mustRun(t, a, "create table t (id int); insert into t values (1); select pg_advisory_lock(1)")
+		mustRun(t, b, "begin; delete from t")
+
+		var waited *result
+		m.Go("b", func() { waited = run(b, "select pg_advisory_lock(1)") })
+		m.Sleep(time.Second)
+		require.Equal(t, "ERROR 40P01", run(a, "delete from t").String())
+
+		m.Sleep(time.Second)
+		require.Nil(t, waited, "the victim keeps its session's lock")
+		mustRun(t, a, "select pg_advisory_unlock(1)")
+		m.Sleep(time.Second)
+		require.Equal(t, "()", waited.String())
+	})
+}

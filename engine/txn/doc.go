@@ -38,7 +38,8 @@
 //	    status pages means aborted (S7).
 //	T5  A lock is held until the transaction is published, or the savepoint is
 //	    rolled back after which it was taken, so that a row never has two
-//	    versions whose end is open.
+//	    versions whose end is open. Only an advisory lock can last longer
+//	    (KeepForSession).
 //	T6  Nobody holds a lock against a conflicting hold of another's, an owner
 //	    waits for one thing at a time, and the wait-for graph has no cycle: a
 //	    wait that would close one is refused (ErrDeadlock). Every edge that a
@@ -120,6 +121,6 @@
 //
 // Reading route: manager.go, window.go, snapshot.go, memo.go, xact.go,
 // savepoint.go, queue.go, onwake.go, lockid.go, owner.go, locktable.go, lockwait.go,
-// rowlock.go, race.go, deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
+// rowlock.go, advisory.go, race.go, deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
 // back, locks.go the thin table alone.
 package txn

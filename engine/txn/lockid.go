@@ -12,9 +12,10 @@ type LockKind uint8
 
 // The kinds of locks.
 const (
-	KindRow   LockKind = iota // one version of a row, by its TID
-	KindTable                 // a relation
-	KindKey                   // a key of an index, by its hash
+	KindRow      LockKind = iota // one version of a row, by its TID
+	KindTable                    // a relation
+	KindKey                      // a key of an index, by its hash
+	KindAdvisory                 // a number whose meaning is the application's
 	lockKinds
 )
 
@@ -49,6 +50,8 @@ func (id LockID) String() string {
 		return fmt.Sprintf("rel %d", id.Rel)
 	case KindKey:
 		return fmt.Sprintf("key %08x%04x of rel %d", id.Block, id.Offset, id.Rel)
+	case KindAdvisory:
+		return fmt.Sprintf("advisory lock [%d,%d,%d]", id.Rel, id.Block, id.Offset)
 	}
 	return fmt.Sprintf("lock of unknown kind %d", id.Kind)
 }
@@ -65,7 +68,7 @@ func (k LockKind) event() host.WaitEvent {
 	switch k {
 	case KindTable:
 		return host.WaitRelation
-	case KindKey:
+	case KindKey, KindAdvisory:
 		return host.WaitKey
 	}
 	return host.WaitTuple
@@ -75,7 +78,7 @@ func (k LockKind) event() host.WaitEvent {
 // PostgreSQL's (lockdefs.h, lock.c: LockConflicts).
 type Mode uint8
 
-// The modes. Keys are locked in Share or Exclusive only; rowlock.go has the modes of rows.
+// The modes. Keys and advisory locks are taken in Share or Exclusive only; rowlock.go has the modes of rows.
 const (
 	AccessShare          Mode = iota + 1 // reads a table
 	RowShare                             // locks rows of it

@@ -111,7 +111,9 @@ func (x *Xact) close() {
 	x.giveSnapshot()
 	x.t.locks.ReleaseAll(&x.owner)
 	x.state = xactIdle
-	x.next, x.t.idle = x.t.idle, x
+	if !x.owner.HasSessionLocks() { // otherwise its session keeps it
+		x.next, x.t.idle = x.t.idle, x
+	}
 }
 
 // Abandon gives up a transaction whose end nobody knows, because the boot has

@@ -100,12 +100,17 @@ func (t *Manager) Start(level Level) (*Xact, error) {
 	} else {
 		t.idle, x.next = x.next, nil
 	}
+	x.Restart(level)
+	return x, nil
+}
+
+// Restart begins the next transaction of a session whose last one has ended with locks that outlast it (KeepForSession).
+func (x *Xact) Restart(level Level) {
 	x.level, x.state, x.seen = level, xactOpen, 0
-	x.view.Begin(t)
+	x.view.Begin(x.t)
 	x.frames = append(x.frames[:0], frame{})
 	x.live = x.live[:0]
-	t.locks.begin(&x.owner)
-	return x, nil
+	x.t.locks.begin(&x.owner)
 }
 
 // Level is the isolation level.

@@ -95,6 +95,8 @@ func (s *session) execute(stmts []db.Stmt, out *db.Results) (err error) {
 			"isolation level %v: NDB offers only read committed", st.Level)
 	case refused != nil:
 		return refused
+	case st.Kind.Advisory():
+		return db.Errorf(db.CodeNotSupported, "lock a row with FOR UPDATE, or use another design", "advisory locks on ndb")
 	case st.Kind.Control():
 		return s.control(st, out.Last())
 	case st.Kind == db.CreateTable || st.Kind == db.CreateIndex || st.Kind == db.DropTable:

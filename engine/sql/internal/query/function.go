@@ -84,7 +84,7 @@ func (b *binder) function(name string, args []*expr) *expr {
 	case name == "set_config":
 		return b.setConfig(args)
 	}
-	volatile := slices.Concat(uuidFunction(name), sequenceFunction(name), walFunction(name))
+	volatile := slices.Concat(uuidFunction(name), sequenceFunction(name), walFunction(name), advisoryFunction(name))
 	overloads := slices.Concat(volatile, sessionFunction(name))
 	b.plan.Volatile = b.plan.Volatile || overloads != nil
 	if overloads = slices.Concat(overloads, numberFunction(name), timeFunction(name), stringFunction(name), lsnFunction(name)); len(overloads) == 0 {
@@ -150,8 +150,6 @@ func sessionFunction(name string) []overload {
 		return text(func(x *execution) string { return x.Names.User })
 	case "session_user":
 		return text(func(x *execution) string { return x.setting("session_authorization") })
-	case "pg_advisory_unlock_all": // connection pools call it to reset a session; no advisory lock can be taken
-		return signature(types.Void, func(*execution, []row.Value) row.Value { return row.NewText("") })
 	case "pg_is_in_recovery":
 		return signature(types.Bool, func(x *execution, _ []row.Value) row.Value { return row.NewBool(x.setting("in_hot_standby") == "on") })
 	case "current_database", "current_catalog":

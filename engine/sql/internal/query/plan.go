@@ -80,6 +80,8 @@ type Context struct {
 	deferred      []deferredCheck
 	deferredBytes int
 	uuidTicks     int64 // time in the last UUID of version 7
+
+	mayHoldAdvisoryLocks bool // of the session
 }
 
 // Limits of one statement.

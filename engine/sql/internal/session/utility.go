@@ -90,5 +90,5 @@ func (s *Session) discard(n *ast.DiscardStmt) error {
 	s.deallocateAll()
 	s.ctx.ForgetSequences()
 	s.tx.lasting, s.out = s.startup, nil // no notices about the tables
-	return cmp.Or(s.commit(), s.dropTempTables())
+	return cmp.Or(s.ctx.ReleaseAdvisoryLocks(), s.commit(), s.dropTempTables())
 }

@@ -195,6 +195,18 @@ func (c *Conn) Rollback() {
 // NewSnapshot starts an SQL statement. Its reads share the snapshot of the first.
 func (c *Conn) NewSnapshot() { c.holding = false }
 
+// ExecInSnapshot is Exec under the SQL statement's snapshot, unless st asks for another.
+func (c *Conn) ExecInSnapshot(st *db.Stmt) (*db.Result, error) {
+	switch {
+	case st.Snapshot >= db.LatestSnapshot:
+	case c.holding:
+		st.Snapshot = db.ReuseSnapshot
+	default:
+		st.Snapshot, c.holding = db.HoldSnapshot, true
+	}
+	return c.Exec(st)
+}
+
 // A scan is read in parts that grow, so that it can stop early at little cost.
 const (
 	firstPartRows = 128
@@ -205,14 +217,7 @@ const (
 // returns false. Visit may keep the rows and may use c.
 func (c *Conn) Scan(st db.Stmt, visit func(values []row.Value) bool) error {
 	for st.Limit = cmp.Or(st.Limit, firstPartRows); ; st.Limit = min(4*st.Limit, maxPartRows) {
-		switch {
-		case st.Snapshot >= db.LatestSnapshot:
-		case c.holding:
-			st.Snapshot = db.ReuseSnapshot
-		default:
-			st.Snapshot, c.holding = db.HoldSnapshot, true
-		}
-		result, err := c.Exec(&st)
+		result, err := c.ExecInSnapshot(&st)
 		if err != nil {
 			return err
 		}
