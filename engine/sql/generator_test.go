@@ -17,13 +17,19 @@ import (
 // that can fail appear only in <risky> and single-row writes, floats are exact,
 // and numerics have one scale wherever one of several equal values is picked.
 var grammar = map[string]string{
-	"table":      "a ¦ b ¦ c",
-	"relation":   "a ¦ b ¦ c ¦ a ¦ b ¦ v ¦ (select * from <table> where i <cmp> <n>)",
-	"n":          "0 ¦ 1 ¦ 2 ¦ 3 ¦ 4 ¦ 5 ¦ 7 ¦ 9 ¦ 12",
-	"key":        "<n> ¦ 1<n> ¦ 2<n>",
-	"s":          "'' ¦ 'a' ¦ 'ab' ¦ 'ab ' ¦ 'B' ¦ 'é' ¦ 'a%' ¦ 'abc' ¦ ' b'",
-	"d":          "0.00 ¦ 1.50 ¦ -2.25 ¦ 3.00 ¦ 0.07 ¦ 1234.56 ¦ -0.50",
-	"t":          "'2020-01-01' ¦ '1999-12-31 23:59:59.5' ¦ '2024-02-29 12:00'",
+	"table":    "a ¦ b ¦ c",
+	"relation": "a ¦ b ¦ c ¦ a ¦ b ¦ v ¦ (select * from <table> where i <cmp> <n>)",
+	"n":        "0 ¦ 1 ¦ 2 ¦ 3 ¦ 4 ¦ 5 ¦ 7 ¦ 9 ¦ 12",
+	"key":      "<n> ¦ 1<n> ¦ 2<n>",
+	"s":        "'' ¦ 'a' ¦ 'ab' ¦ 'ab ' ¦ 'B' ¦ 'é' ¦ 'a%' ¦ 'abc' ¦ ' b'",
+	"d":        "0.00 ¦ 1.50 ¦ -2.25 ¦ 3.00 ¦ 0.07 ¦ 1234.56 ¦ -0.50",
+	"t":        "'2020-01-01' ¦ '1999-12-31 23:59:59.5' ¦ '2024-02-29 12:00'",
+	"span":     "'1 day' ¦ '24 hours' ¦ '-1 mon 3 days' ¦ '1.5 years' ¦ '90 min' ¦ '0.25 s' ¦ '-2 04:05:06.5' ¦ 'P1M1DT1S'",
+	"unit":     "'second' ¦ 'hour' ¦ 'day' ¦ 'month' ¦ 'quarter' ¦ 'year' ¦ 'milliseconds'",
+	"interval": `interval <span> ¦ (@.t - timestamp <t>) ¦ (<interval> + <$span>) ¦ (<interval> - <interval>) ¦ (<interval> * @.f) ¦ (<interval> / 7) ¦
+		(- <interval>) ¦ date_trunc(<unit>, <interval>) ¦ make_interval(months => @.j, secs => @.f)`,
+	"time": `<interval> ¦ @.t + <interval> ¦ @.t::date - <interval> ¦ <interval> <cmp> <interval> ¦ extract(epoch from <interval>) ¦
+		date_part(<unit>, <interval>) ¦ date_trunc(<unit>, @.t + <interval>)`,
 	"real":       "0.1 ¦ -2.5 ¦ 0 ¦ 1e6 ¦ 3.3333333 ¦ 16777217 ¦ 1e-5",
 	"uuid":       "'00000000-0000-0000-0000-000000000001' ¦ 'A0EEBC999C0B4EF8BB6D6BB9BD380A11' ¦ 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a12' ¦ 'ffffffff-0000-4000-8000-000000000000'",
 	"label":      "'low' ¦ 'mid' ¦ 'high' ¦ 'extra'",
@@ -62,7 +68,7 @@ var grammar = map[string]string{
 		<text> <not?> like <pattern> ¦ <text> ilike <pattern> ¦ <int> is <not?> distinct from <int> ¦ (<bool>) is <not?> false ¦
 		<int> <not?> in (select q.<intcolumn> from <table> q where q.k <cmp> <n>) ¦ <not?> exists (select from <relation> q where q.<intcolumn> = @.<intcolumn> and q.o)`,
 	"pattern": `'a%' ¦ '%b' ¦ '_' ¦ '%\%' ¦ '%_b%' ¦ '' ¦ '%'`,
-	"value":   "<int> ¦ <text> ¦ <number> ¦ <bool> ¦ @.<column> ¦ @.f + <number> ¦ abs(@.r * @.r) ¦ @.r / 3 ¦ @.r::numeric ¦ @.doc ¦ coalesce(@.r, <n>)",
+	"value":   "<int> ¦ <text> ¦ <number> ¦ <bool> ¦ @.<column> ¦ @.f + <number> ¦ abs(@.r * @.r) ¦ @.r / 3 ¦ @.r::numeric ¦ @.doc ¦ coalesce(@.r, <n>) ¦ <time> ¦ <time>",
 	"aggregate": `count(*) ¦ count(<distinct?> @.<column>) ¦ sum(<int>) ¦ sum(<number>) ¦ avg(<distinct?> <int>) ¦ avg(@.n) ¦ avg(@.f) ¦ min(@.<column>) ¦
 		max(<int>) ¦ bool_or(<bool>) ¦ count(*) filter (where <bool>)`,
 	"where":    "where <bool> ¦ where <simple> ¦ where <simple> and <simple>",

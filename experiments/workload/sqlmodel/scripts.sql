@@ -180,7 +180,7 @@ select count(*) from pg_catalog.pg_class --> ERROR 0A000
 
 -- tornpage only
 begin; set check_function_bodies = false; create extension if not exists pgcrypto --> CREATE EXTENSION
-create unlogged table s (id int, expires timestamptz default now() + interval '1 day') with (fillfactor = 80, autovacuum_enabled = off) --> CREATE TABLE
+create unlogged table s (id int, expires timestamptz default to_timestamp(0)) with (fillfactor = 80, autovacuum_enabled = off) --> CREATE TABLE
 alter table s owner to nobody; grant select (id) on s to nobody; alter table s alter id set statistics 5; create domain positive as int --> CREATE DOMAIN
 create function f(a int) returns int language sql as 'select 1'; alter function f(a int) owner to nobody; create index on s (expires desc nulls last) --> CREATE INDEX
 create view ranked as select rank() over (order by id) from s --> CREATE VIEW

@@ -251,7 +251,7 @@ func (c *Column) StoresDays() bool { return c.Narrow && c.Type == types.Date }
 
 // Indexable reports whether equal values of the column are stored as equal bytes.
 func (c *Column) Indexable() bool {
-	return c.Modifier.Length > 0 || c.Type != types.Numeric && c.Type != types.Char && !types.IsJSON(c.Type)
+	return c.Modifier.Length > 0 || c.Type != types.Numeric && c.Type != types.Char && c.Type != types.Interval && !types.IsJSON(c.Type)
 }
 
 // Store converts a value to the backend's form. A char(n) or jsonb is stored as padded
@@ -267,6 +267,8 @@ func (c *Column) Store(v row.Value) row.Value {
 		return row.NewInt4(int32(v.N / types.Day))
 	case c.Type == types.JSONB:
 		return types.PadJSONB(v)
+	case c.Type == types.Interval:
+		return row.Value{Kind: row.UUID, B: c.Type.Append(nil, v, true)}
 	case types.IsEnum(c.Type):
 		v.B = nil
 	case c.Type == types.Numeric && !c.Indexable():
@@ -287,6 +289,8 @@ func (c *Column) Load(v row.Value, catalog *Catalog) row.Value {
 		return row.NewTimestamp(v.N * types.Day)
 	case c.Type == types.JSONB:
 		return types.UnpadJSONB(v)
+	case c.Type == types.Interval:
+		return types.DecodeInterval(v.B)
 	case types.IsEnum(c.Type):
 		v.B = catalog.ByID(int64(c.Type)).labelAt(v.N)
 	case c.Type == types.Numeric && !c.Indexable() && end > 0:

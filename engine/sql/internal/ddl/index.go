@@ -48,7 +48,7 @@ func (e *executor) addIndex(a *alteration, index catalog.Index, ifNotExists bool
 	for _, key := range index.Columns {
 		c := &a.table.Columns[key.Column]
 		index.NoDedup = index.NoDedup || c.Type == types.Numeric || types.IsFloat(c.Type)
-		if types.IsJSON(c.Type) {
+		if types.IsJSON(c.Type) || c.Type == types.Interval {
 			e.Unsupported("an index on column %q of type %v", c.Name, c.Type)
 		} else if !c.Indexable() {
 			e.Unsupported("an index on column %q, a %v without a declared precision or length,", c.Name, c.Type)

@@ -18,6 +18,7 @@ const (
 	SequenceExhausted      = "2200H"
 	SubstringError         = "22011"
 	DivisionByZero         = "22012"
+	IntervalFieldOverflow  = "22015"
 	InvalidLimit           = "2201W"
 	InvalidOffset          = "2201X"
 	InvalidEncoding        = "22021"

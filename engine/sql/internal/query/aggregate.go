@@ -79,11 +79,11 @@ func (b *binder) aggregateType(a *aggregate) types.Type {
 	case "count":
 		return types.Int8
 	case "min", "max":
-		if valid = types.CategoryOf(t) != types.Other || types.IsEnum(t) || t == types.LSN; t == types.Varchar {
+		if valid = types.CategoryOf(t) != types.Other || types.IsEnum(t) || t == types.LSN || t == types.Interval; t == types.Varchar {
 			t = types.Text
 		}
 	case "sum", "avg":
-		valid = types.CategoryOf(t) == types.Number
+		valid = types.CategoryOf(t) == types.Number || t == types.Interval
 		if t == types.Int8 {
 			t = types.Numeric
 		} else if types.IsInteger(t) {
@@ -132,6 +132,8 @@ func (a *aggregate) finish(x *execution, state *accumulator) row.Value {
 	switch t := a.result.Type; {
 	case a.name == "count":
 		return count
+	case a.name == "avg" && state.count > 0 && t == types.Interval:
+		return x.checked(types.Arithmetic(t, '/', state.value, types.NewFloat(float64(state.count))))
 	case a.name == "avg" && state.count > 0:
 		sum := x.checked(types.Cast(state.value, a.sumType, t))
 		return x.checked(types.Arithmetic(t, '/', sum, x.checked(types.Cast(count, types.Int8, t))))

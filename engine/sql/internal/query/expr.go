@@ -175,6 +175,9 @@ func (b *binder) dispatch(n syntax.Message) *expr {
 		return e
 	case *ast.TypeCast:
 		b.Use(n, "Arg", "TypeName")
+		if e := b.qualifiedInterval(n); e != nil {
+			return e
+		}
 		target := b.names.ResolveType(&b.Usage, n.TypeName)
 		return b.cast(b.expr(n.Arg), target, types.Explicit)
 	case *ast.A_Expr:
@@ -251,6 +254,7 @@ func (b *binder) param(n *ast.ParamRef) *expr {
 // literals and parameters get their types.
 func (b *binder) coerce(e *expr, to types.Type) *expr {
 	from := e.Type
+	b.plan.usesInterval = b.plan.usesInterval || to == types.Interval
 	switch {
 	case from == to:
 		return e

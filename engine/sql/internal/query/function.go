@@ -68,10 +68,13 @@ func (b *binder) call(n *ast.FuncCall) *expr {
 	if argument := SequenceArgument(n); argument != nil {
 		return b.sequenceCall(name, n, argument)
 	}
+	if name == "make_interval" {
+		return b.makeInterval(n)
+	}
 	return b.function(name, b.exprs(n.Args))
 }
 
-// function calls the overload that matches exactly, or else the first that the arguments convert to.
+// function binds a call of a function that is no aggregate.
 func (b *binder) function(name string, args []*expr) *expr {
 	b.reserve(operatorBytes)
 	switch {
@@ -87,12 +90,24 @@ func (b *binder) function(name string, args []*expr) *expr {
 	volatile := slices.Concat(uuidFunction(name), sequenceFunction(name), walFunction(name), advisoryFunction(name))
 	overloads := slices.Concat(volatile, sessionFunction(name))
 	b.plan.Volatile = b.plan.Volatile || overloads != nil
-	if overloads = slices.Concat(overloads, numberFunction(name), timeFunction(name), stringFunction(name), lsnFunction(name)); len(overloads) == 0 {
+	if overloads = slices.Concat(overloads, numberFunction(name), timeFunction(name), fieldFunction(name), stringFunction(name), lsnFunction(name)); len(overloads) == 0 {
 		b.Unsupported("the function %s", name)
 	}
+
+	e := b.overloaded(name, overloads, args)
+	if e == nil {
+		b.undefinedFunction(name, args)
+		return nil
+	}
+	e.volatile = e.volatile || volatile != nil || name == "random" || name == "clock_timestamp" || name == "pg_sleep"
+	return e
+}
+
+// overloaded calls the overload that matches exactly, or else the first that the arguments convert to. It returns nil if there is none.
+func (b *binder) overloaded(name string, overloads []overload, args []*expr) *expr {
 	for _, exact := range [...]bool{true, false} {
 		fits := func(arg *expr, t types.Type) bool {
-			return arg.Type == t || !exact && types.CanCast(arg.Type, t, types.Implicit)
+			return arg.Type == t || arg.Type == types.Unknown && t == types.Text || !exact && types.CanCast(arg.Type, t, types.Implicit)
 		}
 		for _, o := range overloads {
 			if !slices.EqualFunc(args, o.params, fits) {
@@ -104,12 +119,10 @@ func (b *binder) function(name string, args []*expr) *expr {
 			for i := range args {
 				args[i] = b.coerce(args[i], o.params[i])
 			}
-			e := strict(name, o.result, args, o.call)
-			e.volatile = e.volatile || volatile != nil || name == "random" || name == "clock_timestamp" || name == "pg_sleep"
-			return e
+			b.plan.usesInterval = b.plan.usesInterval || o.result == types.Interval
+			return strict(name, o.result, args, o.call)
 		}
 	}
-	b.undefinedFunction(name, args)
 	return nil
 }
 

@@ -138,8 +138,8 @@ func (b *binder) arithmetic(op string, left, right *expr) *expr {
 	switch {
 	case t == types.Unknown:
 		b.Fail(pgerr.AmbiguousFunction, "operator is not unique: unknown %s unknown", op)
-	case (op == "+" || op == "-") && (types.CategoryOf(left.Type) == types.Time || types.CategoryOf(right.Type) == types.Time):
-		return b.dateArithmetic(op, left, right)
+	case isTemporal(left) || isTemporal(right):
+		return b.timeArithmetic(op, left, right)
 	case op == "-" && ok && t == types.LSN:
 		return b.function("pg_wal_lsn_diff", []*expr{left, right})
 	case (op == "+" || op == "-") && (left.Type == types.LSN || right.Type == types.LSN):
@@ -151,29 +151,10 @@ func (b *binder) arithmetic(op string, left, right *expr) *expr {
 	return infix(op, t, left, right, func(l, r row.Value) (row.Value, error) { return types.Arithmetic(t, op[0], l, r) })
 }
 
-func (b *binder) dateArithmetic(op string, left, right *expr) *expr {
-	if op == "+" && right.Type == types.Date {
-		left, right = right, left
-	}
-	switch {
-	case left.Type != types.Date:
-	case op == "-" && types.CanCast(right.Type, types.Date, types.Implicit):
-		return infix(op, types.Int4, left, b.coerce(right, types.Date), func(l, r row.Value) (row.Value, error) {
-			return types.NewInteger(types.Int4, (l.N-r.N)/types.Day)
-		})
-	case right.Type == types.Int4 || right.Type == types.Int2:
-		return infix("+", types.Date, left, b.sign(op, right), func(l, r row.Value) (row.Value, error) {
-			return types.NewDate(l.N/types.Day + r.N)
-		})
-	}
-	b.Unsupported("the operator %v %s %v", left.Type, op, right.Type)
-	return null()
-}
-
 func (b *binder) sign(op string, operand *expr) *expr {
 	if op != "+" && op != "-" {
 		b.Unsupported("the prefix operator %s", op)
-	} else if operand.Type != types.Unknown && types.CategoryOf(operand.Type) != types.Number {
+	} else if operand.Type != types.Unknown && operand.Type != types.Interval && types.CategoryOf(operand.Type) != types.Number {
 		b.Fail(pgerr.UndefinedFunction, "operator does not exist: %s %v", op, operand.Type)
 	}
 	return b.arithmetic(op, constant(types.Unknown, row.NewText("0")), operand)

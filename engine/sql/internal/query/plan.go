@@ -104,12 +104,13 @@ type Plan struct {
 	Volatile bool
 	Locking  bool
 
-	modifies bool // UPDATE or DELETE
-	ctx      *Context
-	root     *node
-	result   span
-	slots    int
-	idle     *execution // for reuse
+	modifies     bool // UPDATE or DELETE
+	usesInterval bool // it may read or write the text of an interval
+	ctx          *Context
+	root         *node
+	result       span
+	slots        int
+	idle         *execution // for reuse
 }
 
 // span is a range of slots.
@@ -227,6 +228,11 @@ func (p *Plan) run(x *execution, sink func([]row.Value) error) (int64, error) {
 	var count int64
 	if x.ReadOnly && (p.Locking || p.Target != nil && !p.Target.Temporary()) {
 		return 0, pgerr.New(pgerr.ReadOnlyTransaction, "cannot change or lock rows in a read-only transaction")
+	}
+	if p.usesInterval {
+		if style, _ := x.Show("IntervalStyle"); style != "postgres" {
+			return 0, pgerr.Unsupported("an interval with IntervalStyle = %s", style)
+		}
 	}
 	x.Conn.NewSnapshot()
 	p.root.run(x, func() bool {

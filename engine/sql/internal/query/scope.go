@@ -151,6 +151,7 @@ func (b *binder) markRead(e *expr) *expr {
 	if e.op == opSlot {
 		b.read[e.slot] = true
 	}
+	b.plan.usesInterval = b.plan.usesInterval || e.Type == types.Interval
 	return e
 }
 

@@ -36,7 +36,7 @@ func (s *Session) Observe(o Observer) { s.observer = o }
 // Context encodes the session state on which a query's result depends, besides the time zone.
 func (s *Session) Context() string {
 	names := &s.ctx.Names
-	return names.User + "\x00" + names.SearchPath + "\x00" + names.TempSchema
+	return names.User + "\x00" + names.SearchPath + "\x00" + names.TempSchema + s.current["intervalstyle"]
 }
 
 func relations(objects ...*catalog.Object) (list []Relation) {

@@ -13,7 +13,8 @@ import (
 // decoded but never stored or returned. Elements unpacks a decoded array.
 var arrayTypes = [...]struct{ element, array Type }{
 	{Bool, 1000}, {Bytea, 1001}, {Int2, 1005}, {Int4, 1007}, {Text, 1009}, {Char, 1014}, {Varchar, 1015}, {Int8, 1016},
-	{Float4, 1021}, {Float8, 1022}, {Timestamp, 1115}, {Date, 1182}, {Timestamptz, 1185}, {Numeric, 1231}, {UUID, 2951},
+	{Float4, 1021}, {Float8, 1022}, {Timestamp, 1115}, {Date, 1182}, {Timestamptz, 1185}, {Interval, 1187},
+	{Numeric, 1231}, {UUID, 2951},
 }
 
 // OIDArray is the type of a parameter in a driver's catalog query. Its elements are never read.

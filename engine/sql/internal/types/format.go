@@ -44,6 +44,8 @@ func (t Type) AppendIn(z *zone.Zone, dst []byte, v row.Value, binaryFormat bool)
 		return append(dst, Decimal(v).StringFixed(Scale(v))...)
 	case Date, Timestamp, Timestamptz:
 		return appendTime(dst, t, v, z)
+	case Interval:
+		return appendInterval(dst, v)
 	}
 	return append(dst, v.B...)
 }
@@ -66,6 +68,8 @@ func (t Type) appendBinary(dst []byte, v row.Value) []byte {
 		return binary.BigEndian.AppendUint32(dst, math.Float32bits(float32(Float(v))))
 	case LSN:
 		return binary.BigEndian.AppendUint64(dst, LSNOf(v))
+	case Interval:
+		return appendBinaryInterval(dst, v)
 	case JSONB:
 		dst = append(dst, jsonbVersion)
 	case Numeric:
@@ -119,6 +123,8 @@ func (t Type) DecodeIn(z *zone.Zone, data []byte, binaryFormat bool) (row.Value,
 		return parseBytea(data)
 	case Date, Timestamp, Timestamptz:
 		return parseTime(t, string(trimmed), z)
+	case Interval:
+		return parseInterval(string(trimmed))
 	case Char:
 		return row.Value{Kind: row.Char, B: data}, nil
 	}
@@ -162,6 +168,8 @@ func (t Type) decodeBinary(data []byte) (row.Value, error) {
 		return NewFloat(float64(math.Float32frombits(uint32(n)))), nil
 	case UUID:
 		return row.Value{Kind: row.UUID, B: data}, nil
+	case Interval:
+		return DecodeInterval(data), nil
 	case LSN:
 		return NewLSN(uint64(n)), nil
 	case Date:

@@ -77,6 +77,8 @@ func Arithmetic(t Type, op byte, a, b row.Value) (row.Value, error) {
 	switch t {
 	case Numeric:
 		return numericArithmetic(op, a, b)
+	case Interval:
+		return intervalArithmetic(op, a, b)
 	case Float4:
 		v, err := floatArithmetic(op, Float(a), Float(b))
 		if err != nil {

@@ -31,6 +31,7 @@ const (
 	Date        Type = 1082
 	Timestamp   Type = 1114
 	Timestamptz Type = 1184
+	Interval    Type = 1186
 	Numeric     Type = 1700
 	Void        Type = 2278
 	UUID        Type = 2950
@@ -72,6 +73,7 @@ var typeProperties = map[Type]properties{
 	Date:        {"date", "date", 4, row.Timestamp, Time, 1},
 	Timestamp:   {"timestamp", "timestamp without time zone", 8, row.Timestamp, Time, 2},
 	Timestamptz: {"timestamptz", "timestamp with time zone", 8, row.Timestamp, Time, 3},
+	Interval:    {"interval", "interval", row.UUIDSize, row.UUID, Other, 0},
 	UUID:        {"uuid", "uuid", row.UUIDSize, row.UUID, Other, 0},
 	LSN:         {"pg_lsn", "pg_lsn", 8, row.Int8, Other, 0},
 	JSON:        {"json", "json", -1, row.Text, Other, 0},
@@ -82,7 +84,7 @@ var typeProperties = map[Type]properties{
 
 // ByName finds a column type by its name in pg_type.
 func ByName(name string) (Type, bool) {
-	for _, t := range [...]Type{Int4, Int8, Text, Bool, Bytea, Int2, Numeric, Float8, Varchar, Char, Date, Timestamp, Timestamptz, UUID, Float4, JSON, JSONB, LSN} {
+	for _, t := range [...]Type{Int4, Int8, Text, Bool, Bytea, Int2, Numeric, Float8, Varchar, Char, Date, Timestamp, Timestamptz, UUID, Float4, JSON, JSONB, LSN, Interval} {
 		if typeProperties[t].name == name {
 			return t, true
 		}

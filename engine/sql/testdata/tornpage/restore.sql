@@ -13,11 +13,11 @@ select * from pg_catalog.pg_restore_relation_stats('version', '180000'::integer,
 create table u (a int) with (fillfactor = 80, autovacuum_enabled = off) --> CREATE TABLE
 create view ranked as select rank() over (order by v) from t; create view top as select * from ranked; alter table ranked owner to postgres --> ALTER TABLE
 create function g() returns trigger language plpgsql as 'declare x int; begin return new; end' --> CREATE FUNCTION
-create table visits (id int, expires timestamptz default now() + interval '1 day'); create index on visits (expires desc nulls last) --> CREATE INDEX
+create table visits (id int, expires timestamptz default to_timestamp(0)); create index on visits (expires desc nulls last) --> CREATE INDEX
 
 -- What was skipped cannot be used.
 insert into visits values (1, null), (2, '2030-01-01'); select id from visits order by expires desc nulls last --> (2) (1)
-insert into visits values (3) --> ERROR 0A000 the default of column "expires", now() + '1 day'::interval, is not supported
+insert into visits values (3) --> ERROR 0A000 the default of column "expires", to_timestamp(0), is not supported
 table top --> ERROR 0A000 view "top" cannot be used: view "ranked" cannot be used: a window function (OVER) is not supported
 select f(1) --> ERROR 0A000 the function f is not supported
 create table w (a positive) --> ERROR 0A000 type positive is not supported

@@ -19,7 +19,10 @@ select array[1] --> ERROR 0A000 ARRAY is not supported
 select 1 = any ('{{1}}') --> ERROR 0A000 an array of several dimensions is not supported
 select 1 > all (select 1) --> ERROR 0A000 > ALL (subquery) is not supported
 select 1 between symmetric 2 and 0 --> ERROR 0A000 BETWEEN SYM in an expression is not supported
-select now() - interval '1 day' --> ERROR 0A000 type interval is not supported
+select interval '1-2' --> ERROR 0A000 the format of the interval "1-2" is not supported
+select interval '1:30' minute to second --> ERROR 0A000 a modifier of type interval is not supported
+create table u (a interval unique) --> ERROR 0A000 an index on column "a" of type interval is not supported
+set local intervalstyle = iso_8601; select now() - now() --> ERROR 0A000 an interval with IntervalStyle = iso_8601 is not supported
 select * from pg_class --> ERROR 0A000 this query of the system catalog pg_class is not supported
 values (2), (1) order by 1 --> ERROR 0A000 ORDER BY after VALUES is not supported
 insert into t values (1, 1) on conflict (id) where v > 0 do nothing --> ERROR 0A000 WHERE in ON CONFLICT is not supported
