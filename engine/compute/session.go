@@ -311,7 +311,9 @@ func (s *Session) savepoint(st *db.Stmt, r *db.Result) bool {
 	var err error
 	switch st.Kind {
 	case db.Savepoint:
-		err = s.x.Savepoint(st.Name)
+		if err = s.x.Savepoint(st.Name); err == nil && st.Snapshot == db.PinnedSnapshot {
+			s.x.PinSnapshot()
+		}
 	case db.Release:
 		err = s.x.Release(st.Name)
 	default:

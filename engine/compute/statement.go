@@ -116,15 +116,21 @@ func (s *Session) changed(t *table.Table, out *db.Results, was bool, err error, 
 
 // readInSnapshot executes Get and Scan under the snapshot that they ask for.
 func (s *Session) readInSnapshot(t *table.Table, st *db.Stmt, out *db.Results) (err error) {
-	if st.Snapshot == db.SettledSnapshot {
-		if err := t.AwaitWriters(s.x, st.Index, st.Key); err != nil {
-			return err
+	read := func() { err = s.read(t, st, out) }
+	switch st.Snapshot {
+	case db.LatestSnapshot:
+		s.x.WithLatestSnapshot(read)
+	case db.SettledSnapshot:
+		if err = t.AwaitWriters(s.x, st.Index, st.Key); err == nil {
+			s.x.WithLatestSnapshot(read)
 		}
-	} else if st.Snapshot != db.LatestSnapshot {
-		return s.read(t, st, out)
+	case db.PinnedSnapshot:
+		if !s.x.WithPinnedSnapshot(read) {
+			return db.Errorf(db.CodeRequest, "", "no savepoint has pinned a snapshot")
+		}
+	default:
+		read()
 	}
-
-	s.x.WithLatestSnapshot(func() { err = s.read(t, st, out) })
 	return err
 }
 

@@ -112,6 +112,9 @@ const (
 	// SettledSnapshot is LatestSnapshot for a Get of a whole unique key. It first waits for the transactions
 	// that are changing that row, as an insert of the key would. A backend without snapshots locks the row instead.
 	SettledSnapshot
+	// PinnedSnapshot makes a Savepoint keep a snapshot. A read with it then sees the state before that
+	// savepoint, without the later writes of its own transaction. A backend may refuse to read a table that has such writes.
+	PinnedSnapshot
 	snapshotModes
 )
 

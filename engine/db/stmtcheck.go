@@ -67,7 +67,7 @@ const (
 var kindFields = [kinds]struct{ need, may uint32 }{
 	Begin:       {0, fLevel},
 	Commit:      {0, fAsync},
-	Savepoint:   {fName, 0},
+	Savepoint:   {fName, fSnapshot},
 	RollbackTo:  {fName, 0},
 	Release:     {fName, 0},
 	CreateTable: {fDef, 0},

@@ -103,7 +103,7 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 		return err
 	}
 	s.sql.Pin(st)
-	if s.portals[name] = p; st.Info.Command == "SELECT" && len(st.Info.Storage) > 0 && !st.Info.Locking {
+	if s.portals[name] = p; st.Info.Command == "SELECT" && len(st.Info.Storage) > 0 && !st.Info.Locking && len(st.Info.Writes) == 0 {
 		s.unstarted = p
 	}
 	s.conn.Send(&pgproto3.BindComplete{})

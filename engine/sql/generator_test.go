@@ -66,6 +66,7 @@ var grammar = map[string]string{
 		@.<intcolumn> <cmp> <quantifier> (array[<n>, <key>, @.j]) ¦ @.m = any (<$labels>) ¦ @.g = any (<$uuids>) ¦ @.i = any (<$ints>) and @.j = any (<ints>)`,
 	"bool": `<simple> ¦ <simple> ¦ (<bool> and <bool>) ¦ (<bool> or <bool>) ¦ (not <bool>) ¦ <int> <cmp> <int> ¦ <text> <cmp> <text> ¦ <number> <cmp> <int> ¦
 		<text> <not?> like <pattern> ¦ <text> ilike <pattern> ¦ <int> is <not?> distinct from <int> ¦ (<bool>) is <not?> false ¦
+		(<int>, @.<textcolumn>) <cmp> (<$n>, <s>) ¦ (@.i, @.j, @.k) <cmp> (<n>, <int>, <n>) ¦ (@.i, @.j) <not?> in (select q.j, q.<intcolumn> from <table> q where q.id < <n>) ¦
 		<int> <not?> in (select q.<intcolumn> from <table> q where q.k <cmp> <n>) ¦ <not?> exists (select from <relation> q where q.<intcolumn> = @.<intcolumn> and q.o)`,
 	"pattern": `'a%' ¦ '%b' ¦ '_' ¦ '%\%' ¦ '%_b%' ¦ '' ¦ '%'`,
 	"value":   "<int> ¦ <text> ¦ <number> ¦ <bool> ¦ @.<column> ¦ @.f + <number> ¦ abs(@.r * @.r) ¦ @.r / 3 ¦ @.r::numeric ¦ @.doc ¦ coalesce(@.r, <n>) ¦ <time> ¦ <time>",
@@ -91,6 +92,7 @@ var grammar = map[string]string{
 		on conflict (id) do update set k = x.k + excluded.k <where> ¦ on conflict (id) do update set id = <key>`,
 	"query": `select <value>, <value> from <relation> x <where?> ¦ select * from <table> x <where> ¦ select distinct <int>, x.<column> from <relation> x <where?> ¦
 		select <aggregate>, <aggregate> from <relation> x <where?> ¦ select x.<column>, <aggregate> from <relation> x <where?> group by 1 <having?> ¦
+		with w as (select * from <relation> x <where?>) <in x y> select x.id, y.id, <value> from w x <join> w y on <on> ¦
 		select x.i % 2 + 1, <aggregate> from <relation> x group by x.i % 2, x.<column> ¦
 		<in x y> select x.id, y.id, <value> from <relation> x <join> <relation> y on <on> <where?> ¦
 		<in x y> select x.id, <aggregate> from <relation> x, <relation> y where <on> and <simple> group by x.id ¦
@@ -107,6 +109,9 @@ var grammar = map[string]string{
 	"write": `<insert> ¦ <insert> ¦ <insert> ¦ update <table> x set <set> <where> <returning?> ¦ update <table> x set <set> where id = <key> ¦
 		update a set id = <key> where id = <key> ¦ update b set i = <key> where id = <key> ¦ delete from <table> x where id = <key> <returning?> ¦
 		delete from <table> x where <bool> and j = <n> ¦ insert into c select * from a x <where> order by id limit 2 ¦ insert into c (<textcolumn>) values (<edge>) ¦
+		<in x y> update c x set j = x.j + 1 from <relation> y where <on> returning x.* ¦ <in x y> delete from c x using <relation> y where <on> and <simple> and x.j = <n> ¦
+		with w as (update <table> x set <set> <where> returning *) <in x y> select x.id, x.j, y.j from w x <join> <relation> y on <on> ¦
+		with w as (delete from <table> x where id = <key> returning *) insert into c select * from w returning id, (id, j) < (9, 3) ¦
 		insert into <table> as x values <row> <conflict> <returning?> ¦ insert into a as x values <row>, <row> <conflict> <returning?>`,
 	"index":     "create index on <table> (<column>) ¦ create index on <table> (<column> desc) ¦ create index on <table> (i, j) ¦ create index on <table> (i desc, j)",
 	"control":   "begin ¦ commit ¦ rollback ¦ savepoint p ¦ rollback to p ¦ commit ¦ commit",

@@ -86,12 +86,12 @@ func (t *Table) releaseRow(x *txn.Xact, w *work, root page.TID) {
 // followKey is followUpdates for ForKeyShare. Updates that have kept the row's keys are no
 // conflict, even at repeatable read: the lock moves along, and the visible version is returned.
 func (t *Table) followKey(x *txn.Xact, w *work, seen heap.Row) (heap.Row, bool, error) {
-	for r := seen; x.AsOf() != t.env.Txns.Published(); {
+	for r := seen; x.AsOf() != t.env.Txns.Published() || x.HidesWrites(); {
 		latest, found, err := t.heap.Latest(x, r.TID, w.rival)
 		if err != nil {
 			return r, false, err
 		}
-		if !found || latest.KeysUpdated {
+		if !found || latest.KeysUpdated || x.Hides(latest.Tuple.Xmin()) {
 			return t.followUpdates(x, w, r)
 		}
 		if latest.Root == r.Root {

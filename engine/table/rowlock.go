@@ -227,13 +227,16 @@ func (t *Table) lockLatest(x *txn.Xact, w *work, r heap.Row) (heap.Row, bool, er
 // latest version, and moves the lock along. It returns false if the row was
 // deleted. The statement's snapshot keeps the versions in between from being pruned.
 func (t *Table) followUpdates(x *txn.Xact, w *work, r heap.Row) (heap.Row, bool, error) {
-	if x.AsOf() == t.env.Txns.Published() {
+	if x.AsOf() == t.env.Txns.Published() && !x.HidesWrites() {
 		return r, true, nil
 	}
 	for {
 		latest, found, err := t.heap.Latest(x, r.TID, w.tuple)
 		if err != nil {
 			return r, false, err
+		}
+		if x.Hides(latest.Since) || found && x.Hides(latest.Tuple.Xmin()) {
+			return r, false, nil // the same SQL statement has changed the row, which it does only once
 		}
 		if found {
 			if w.tuple = latest.Tuple; latest.TID == r.TID {

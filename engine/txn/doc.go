@@ -120,7 +120,7 @@
 // xact.c, snapmgr.c, varsup.c, and chapter 13 of its documentation.
 //
 // Reading route: manager.go, window.go, snapshot.go, memo.go, xact.go,
-// savepoint.go, queue.go, onwake.go, lockid.go, owner.go, locktable.go, lockwait.go,
+// savepoint.go, pin.go, queue.go, onwake.go, lockid.go, owner.go, locktable.go, lockwait.go,
 // rowlock.go, advisory.go, race.go, deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
 // back, locks.go the thin table alone.
 package txn

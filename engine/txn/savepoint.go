@@ -53,7 +53,7 @@ func (x *Xact) RollbackTo(name string) (dead []uint32, err error) {
 		x.live = x.live[:f.at]
 		f.xid = 0
 	}
-	x.frames = x.frames[:i+1]
+	x.closeFrames(i + 1)
 	x.t.abortAll(x.dead)
 	x.t.locks.ReleaseTo(&x.owner, f.mark)
 	if len(x.dead) > 0 {
@@ -70,7 +70,7 @@ func (x *Xact) Release(name string) error {
 	if err != nil {
 		return err
 	}
-	x.frames = x.frames[:i]
+	x.closeFrames(i)
 	return nil
 }
 
@@ -108,6 +108,7 @@ func (x *Xact) Abort() {
 }
 
 func (x *Xact) close() {
+	x.closeFrames(1)
 	x.giveSnapshot()
 	x.t.locks.ReleaseAll(&x.owner)
 	x.state = xactIdle
@@ -124,6 +125,7 @@ func (x *Xact) Abandon() {
 	if x.t.failed == nil {
 		invariant.Broken("T9", "%v is abandoned while the boot goes on", &x.owner)
 	}
+	x.closeFrames(1)
 	x.giveSnapshot()
 	x.state = xactIdle
 }

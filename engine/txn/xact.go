@@ -64,6 +64,8 @@ type Xact struct {
 	dead   []uint32 // RollbackTo's answer
 	state  xactState
 	next   *Xact
+
+	hiddenFrom uint32 // the first own XID that WithPinnedSnapshot hides; 0: none
 }
 
 var _ heap.Xact = (*Xact)(nil)
@@ -74,6 +76,8 @@ type frame struct {
 	xid  uint32 // 0: has written nothing
 	at   int    // index of xid in live; those of the frame and of all inside it follow
 	mark uint64 // locks taken since are released with it
+
+	pinned *Snapshot // see PinSnapshot
 }
 
 type xactState uint8
@@ -249,6 +253,9 @@ func (x *Xact) owns(xid uint32) bool {
 // own changes. Those that were rolled back have aborted, and so are not seen.
 func (x *Xact) Sees(xid uint32) heap.Verdict {
 	if x.Own(xid) {
+		if x.Hides(xid) {
+			return heap.No
+		}
 		return heap.Yes
 	}
 	if x.snap == nil {

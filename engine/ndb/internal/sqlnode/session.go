@@ -24,6 +24,9 @@ type session struct {
 type savepoint struct {
 	name string
 	undo int // length of the transaction's undo list
+
+	pinned  bool     // by db.PinnedSnapshot
+	written []string // the tables changed since then
 }
 
 // A schema change reaches the catalog's primary replica last, so a statement may have
@@ -122,6 +125,9 @@ func (s *session) access(stmts []db.Stmt, out *db.Results) error {
 	if st.Kind == db.LockTable {
 		return s.lockTable(st, out.Last())
 	}
+	if err := s.checkPinned(st); err != nil {
+		return err
+	}
 	_, cached := s.node.schemas[st.Table]
 	t, err := s.table(st.Table)
 	if err != nil {
@@ -148,6 +154,22 @@ func (s *session) access(stmts []db.Stmt, out *db.Results) error {
 	return err
 }
 
+// checkPinned refuses a read that must not see the transaction's own writes, since rows have no older versions.
+func (s *session) checkPinned(st *db.Stmt) error {
+	for i := range s.savepoints {
+		switch sp := &s.savepoints[i]; {
+		case !sp.pinned:
+		case !slices.Contains(sp.written, st.Table):
+			if st.Kind.Writes() {
+				sp.written = append(sp.written, st.Table)
+			}
+		case st.Snapshot == db.PinnedSnapshot:
+			return db.Errorf(db.CodeNotSupported, "use two statements", "reading a table that WITH has changed, on ndb")
+		}
+	}
+	return nil
+}
+
 func (s *session) control(st *db.Stmt, r *db.Result) (err error) {
 	switch st.Kind {
 	case db.Begin:
@@ -161,7 +183,7 @@ func (s *session) control(st *db.Stmt, r *db.Result) (err error) {
 		}
 		s.state, s.savepoints = db.Idle, nil
 	case db.Savepoint:
-		s.savepoints = append(s.savepoints, savepoint{st.Name, len(s.txn.undo)})
+		s.savepoints = append(s.savepoints, savepoint{name: st.Name, undo: len(s.txn.undo), pinned: st.Snapshot == db.PinnedSnapshot})
 	default:
 		err = s.endSavepoint(st)
 	}

@@ -19,6 +19,9 @@ func (e *executor) createView(n *ast.ViewStmt) {
 	if !e.Check(err) {
 		return
 	}
+	if plan.Writes != nil {
+		e.Fail(pgerr.FeatureNotSupported, "views must not contain data-modifying statements in WITH")
+	}
 	if n.View.Relpersistence == "u" {
 		e.Fail(pgerr.SyntaxError, "views cannot be unlogged")
 	}

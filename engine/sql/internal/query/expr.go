@@ -31,15 +31,16 @@ type expr struct {
 
 // Values of expr.op other than the names of operators and functions.
 const (
-	opSlot      = "slot"
-	opConst     = "const"
-	opParam     = "param"
-	opAggregate = "aggregate"
-	opSubquery  = "subquery"
-	opElement   = "element" // of an array parameter or literal
-	opCast      = "cast"
-	opAnd       = "AND"
-	opOr        = "OR"
+	opSlot        = "slot"
+	opConst       = "const"
+	opParam       = "param"
+	opAggregate   = "aggregate"
+	opSubquery    = "subquery"
+	opElement     = "element" // of an array parameter or literal
+	opCast        = "cast"
+	opAnd         = "AND"
+	opOr          = "OR"
+	opNotDistinct = "IS NOT DISTINCT FROM"
 )
 
 // maxExprSize stops BETWEEN, IN and CASE, which share an operand, from growing exponentially.

@@ -20,6 +20,8 @@ type source struct {
 
 	table *catalog.Object
 	alias string
+	// isTarget says that UPDATE or DELETE changes the table, and so needs whole rows with their IDs.
+	isTarget bool
 
 	derived *relation
 
@@ -58,6 +60,9 @@ func (b *binder) source(item *ast.Node) *source {
 	}
 	switch n := syntax.Unwrap(item).(type) {
 	case *ast.RangeVar:
+		if q := b.withReference(n); q != nil {
+			return b.derivedSource("", n.Relname, n.Alias, q)
+		}
 		if view := b.systemView(n); view != nil {
 			return b.derivedSource("pg_catalog", n.Relname, n.Alias, view)
 		}

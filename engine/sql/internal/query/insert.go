@@ -17,7 +17,9 @@ import (
 )
 
 func (b *binder) insert(n *ast.InsertStmt) {
-	b.Use(n, "Relation", "Cols", "SelectStmt", "ReturningClause", "OnConflictClause", "Override")
+	b.Use(n, "Relation", "Cols", "SelectStmt", "ReturningClause", "OnConflictClause", "Override", "WithClause")
+	b.scope = &scope{parent: b.scope}
+	b.with(n.WithClause)
 	if n.Override == ast.OverridingKind_OVERRIDING_USER_VALUE {
 		b.Unsupported("OVERRIDING USER VALUE")
 	}
@@ -42,10 +44,8 @@ func (b *binder) insert(n *ast.InsertStmt) {
 	if b.plan.Volatile { // it calls a sequence function or set_config
 		input, columns = b.withDefaults(w.table, input, rows, columns)
 	}
-	if rows := input.node; len(b.plan.Reads) > 0 { // the query must not see the new rows
-		input.node = &node{"", []*node{rows}, func(x *execution, emit func() bool) bool {
-			return x.replay(x.materialize(rows, input.result), input.result, emit)
-		}}
+	if len(b.plan.Reads) > 0 { // the query must not see the new rows
+		input.node = bufferNode(input.node, input.result)
 	}
 	b.planInsert(w, input, columns)
 	target := b.tableSource(w.table, n.Relation, columnsOf(w.table))

@@ -125,6 +125,13 @@ func hashNode(input *node, slots span, keys, probes []*expr) *node {
 	}}
 }
 
+// bufferNode reads all its input before it emits a row.
+func bufferNode(input *node, slots span) *node {
+	return &node{"", []*node{input}, func(x *execution, emit func() bool) bool {
+		return x.replay(x.materialize(input, slots), slots, emit)
+	}}
+}
+
 // materialize returns the slots of all rows of a node.
 func (x *execution) materialize(input *node, slots span) (rows [][]row.Value) {
 	input.run(x, func() bool {

@@ -48,10 +48,14 @@ func (x *execution) runNested(p *Plan, inner *execution, sink func([]row.Value) 
 	count, err := p.run(inner, sink)
 	x.depth--
 	x.Check(err)
-	if p.modifies {
-		x.nested.writes[p.Target.ID] += count
-	}
 	return count
+}
+
+// noteModified counts a row that a trigger or a cascade has updated or deleted.
+func (x *execution) noteModified(table *catalog.Object) {
+	if x.depth > 0 {
+		x.nested.writes[table.ID]++
+	}
 }
 
 // runInternal runs generated SQL without privilege checks.

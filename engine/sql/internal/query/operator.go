@@ -36,6 +36,9 @@ func (b *binder) operation(n *ast.A_Expr) *expr {
 	if comparison := b.compareTriggerRows(op, n); comparison != nil {
 		return comparison
 	}
+	if n.Lexpr.GetRowExpr() != nil {
+		return b.rowOperation(op, n)
+	}
 	switch n.Kind {
 	case ast.A_Expr_Kind_AEXPR_OP, ast.A_Expr_Kind_AEXPR_LIKE, ast.A_Expr_Kind_AEXPR_ILIKE:
 		if n.Lexpr == nil {
@@ -51,11 +54,7 @@ func (b *binder) operation(n *ast.A_Expr) *expr {
 		within := connect(opAnd, []*expr{b.operator(">=", operand, bounds[0]), b.operator("<=", operand, bounds[1])})
 		return negateIf(n.Kind == ast.A_Expr_Kind_AEXPR_NOT_BETWEEN, within)
 	case ast.A_Expr_Kind_AEXPR_DISTINCT, ast.A_Expr_Kind_AEXPR_NOT_DISTINCT:
-		left, right := b.comparable(op, b.expr(n.Lexpr), b.expr(n.Rexpr))
-		same := newExpr("not distinct", types.Bool, []*expr{left, right}, func(x *execution) row.Value {
-			return row.NewBool(compare(left.eval(x), right.eval(x)) == 0)
-		})
-		return negateIf(n.Kind == ast.A_Expr_Kind_AEXPR_DISTINCT, same)
+		return negateIf(n.Kind == ast.A_Expr_Kind_AEXPR_DISTINCT, b.operator(opNotDistinct, b.expr(n.Lexpr), b.expr(n.Rexpr)))
 	case ast.A_Expr_Kind_AEXPR_NULLIF:
 		left, right := b.comparable(op, b.expr(n.Lexpr), b.expr(n.Rexpr))
 		return newExpr("nullif", left.Type, []*expr{left, right}, func(x *execution) row.Value {
@@ -122,6 +121,11 @@ func (b *binder) operator(op string, left, right *expr) *expr {
 		b.Unsupported("the jsonb operator %s", op)
 	}
 	switch op {
+	case opNotDistinct:
+		left, right = b.comparable("=", left, right)
+		return newExpr(op, types.Bool, []*expr{left, right}, func(x *execution) row.Value {
+			return row.NewBool(compare(left.eval(x), right.eval(x)) == 0)
+		})
 	case "+", "-", "*", "/", "%":
 		return b.arithmetic(op, left, right)
 	case "||":

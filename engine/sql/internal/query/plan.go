@@ -71,6 +71,8 @@ type Context struct {
 	Start    time.Time // of the transaction
 	Rand     host.Rand
 	Memory   memory.Account
+	// ChangedInWith is set when a WITH query changes a row, which no command tag counts.
+	ChangedInWith bool
 
 	depth  int // of triggers and cascades
 	steps  uint
@@ -99,12 +101,12 @@ type Plan struct {
 	Columns  []types.Column    // nil if it returns no rows
 	Tables   []*catalog.Object // all that it uses directly or through views
 	Reads    []*catalog.Object // named in FROM clauses
-	Target   *catalog.Object   // the table that it changes, if any
+	Target   *catalog.Object   // the table that it changes, if any, apart from WITH
+	Writes   []*catalog.Object // all tables that it changes
 	Bindings map[string]catalog.Binding
 	Volatile bool
 	Locking  bool
 
-	modifies     bool // UPDATE or DELETE
 	usesInterval bool // it may read or write the text of an interval
 	ctx          *Context
 	root         *node
@@ -177,10 +179,29 @@ func (c *Context) Bind(statement *ast.Node, text string, params []types.Type, in
 
 func (b *binder) statement(statement *ast.Node) (*Plan, error) {
 	p := b.plan
+	if n, ok := syntax.Unwrap(statement).(interface{ GetWithClause() *ast.WithClause }); ok {
+		b.topLevelWith = n.GetWithClause()
+	}
+	b.command(statement)
+	if i := slices.Index(p.Params, types.Unknown); i >= 0 {
+		b.Fail(pgerr.IndeterminateType, "could not determine data type of parameter $%d", i+1)
+	}
+	if err := b.Finish(statement); err != nil {
+		return nil, err
+	}
+	p.root.inputs = append(p.root.inputs, b.subplans...)
+	if b.withWrites != nil {
+		p.root = withWritesNode(p.root, p.result, b.withWrites)
+	}
+	return p, nil
+}
+
+// command binds a SELECT, INSERT, UPDATE or DELETE as the root of the plan.
+func (b *binder) command(statement *ast.Node) {
 	switch n := syntax.Unwrap(statement).(type) {
 	case *ast.SelectStmt:
 		r := b.query(n, nil)
-		p.root, p.Columns, p.result = r.node, r.columns, r.result
+		b.plan.root, b.plan.Columns, b.plan.result = r.node, r.columns, r.result
 	case *ast.InsertStmt:
 		b.insert(n)
 	case *ast.UpdateStmt:
@@ -190,14 +211,6 @@ func (b *binder) statement(statement *ast.Node) (*Plan, error) {
 	default:
 		b.Unsupported("%s", syntax.Feature(n))
 	}
-	if i := slices.Index(p.Params, types.Unknown); i >= 0 {
-		b.Fail(pgerr.IndeterminateType, "could not determine data type of parameter $%d", i+1)
-	}
-	if err := b.Finish(statement); err != nil {
-		return nil, err
-	}
-	p.root.inputs = append(p.root.inputs, b.subplans...)
-	return p, nil
 }
 
 // Run executes the plan and returns the number of rows returned or changed.
@@ -226,7 +239,8 @@ func (p *Plan) start(params []row.Value) *execution {
 
 func (p *Plan) run(x *execution, sink func([]row.Value) error) (int64, error) {
 	var count int64
-	if x.ReadOnly && (p.Locking || p.Target != nil && !p.Target.Temporary()) {
+	isLasting := func(table *catalog.Object) bool { return !table.Temporary() }
+	if x.ReadOnly && (p.Locking || slices.ContainsFunc(p.Writes, isLasting)) {
 		return 0, pgerr.New(pgerr.ReadOnlyTransaction, "cannot change or lock rows in a read-only transaction")
 	}
 	if p.usesInterval {

@@ -40,6 +40,7 @@ type scan struct {
 }
 
 func (b *binder) planScan(s *source, conditions []*expr, options scanOptions) *scan {
+	options.locking = options.locking || s.isTarget
 	restrictions := s.restrictions(conditions)
 	sc := &scan{source: s, scanOptions: options, conditions: conditions, accessPath: s.choosePath(conditions, restrictions, options.order)}
 	inIndex := func(column int) bool {
@@ -203,6 +204,9 @@ func (s *scan) address(x *execution, st *db.Stmt) bool {
 // the row still exists and satisfies the conditions, and whether it has changed.
 func (s *scan) lock(x *execution) (found, changed bool) {
 	st := db.Stmt{Kind: db.Get, ForUpdate: true, WithRowID: true, LogLockIfChanged: s.changing, Strength: s.strength}
+	if x.snapshot == db.PinnedSnapshot {
+		st.Snapshot = x.snapshot
+	}
 	if s.changesKey != nil && s.changesKey(x) {
 		st.Strength = db.LockUpdate
 	}

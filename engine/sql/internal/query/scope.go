@@ -29,6 +29,8 @@ type binder struct {
 	relations    int
 	read         []bool // by slot: whether an expression reads it
 	subplans     []*node
+	topLevelWith *ast.WithClause // the only one that may change rows
+	withWrites   []*withQuery    // its queries that do
 }
 
 // scope is what one query level can refer to.
@@ -40,6 +42,7 @@ type scope struct {
 	aggregates   []*aggregate
 	noAggregates string // the clause being bound, if it allows none
 	sources      []*source
+	with         []*withQuery
 	isTrigger    bool // it holds NEW, OLD and the other variables of a trigger
 }
 

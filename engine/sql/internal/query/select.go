@@ -56,7 +56,8 @@ func (b *binder) query(n *ast.SelectStmt, wanted []types.Column) *relation {
 		return b.values(n)
 	}
 	b.Use(n, "DistinctClause", "TargetList", "FromClause", "WhereClause", "GroupClause", "HavingClause",
-		"SortClause", "LimitOffset", "LimitCount", "LimitOption", "LockingClause")
+		"SortClause", "LimitOffset", "LimitCount", "LimitOption", "LockingClause", "WithClause")
+	b.with(n.WithClause)
 	s := &selection{distinct: len(n.DistinctClause) > 0}
 	if s.distinct && n.DistinctClause[0].GetNode() != nil {
 		b.Unsupported("DISTINCT ON")

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/sqlc-dev/oliphant/ast"
@@ -17,6 +18,7 @@ type rowSet struct {
 	first    row.Value
 	hasNull  bool
 	members  map[string]bool          // of an IN subquery
+	rows     [][]row.Value            // of a WITH query, or an IN subquery with several columns
 	elements []row.Value              // of an array
 	buckets  map[string][][]row.Value // of a hashed join input
 }
@@ -39,13 +41,15 @@ func (b *binder) subquery(n *ast.SubLink) *expr {
 	if b.noSubqueries != "" {
 		b.Unsupported("a subquery in %s", b.noSubqueries)
 	}
-	var operand *expr
-	if n.Testexpr != nil {
-		operand = b.expr(n.Testexpr)
+	var operands []*expr
+	if n.Testexpr.GetRowExpr() != nil {
+		operands = b.rowFields(n.Testexpr)
+	} else if n.Testexpr != nil {
+		operands = []*expr{b.expr(n.Testexpr)}
 	}
 	q := b.query(n.Subselect.GetSelectStmt(), nil)
-	if n.SubLinkType != ast.SubLinkType_EXISTS_SUBLINK && len(q.columns) != 1 {
-		b.Fail(pgerr.SyntaxError, "subquery must return only one column")
+	if want := max(1, len(operands)); n.SubLinkType != ast.SubLinkType_EXISTS_SUBLINK && len(q.columns) != want {
+		b.Fail(pgerr.SyntaxError, "subquery has %d columns, but must have %d", len(q.columns), want)
 	}
 	if b.Err != nil {
 		return nil
@@ -67,7 +71,7 @@ func (b *binder) subquery(n *ast.SubLink) *expr {
 		e = newExpr(opSubquery, 0, q.outer, func(x *execution) row.Value { return rows(x).first })
 		e.Column = q.columns[0]
 	case n.SubLinkType == ast.SubLinkType_ANY_SUBLINK && (op == "" || op == "="):
-		e = b.inSubquery(operand, q)
+		e = b.inSubquery(operands, q)
 	default:
 		b.Unsupported("%s (subquery)", strings.TrimSpace(op+" "+strings.TrimSuffix(n.SubLinkType.String(), "_SUBLINK")))
 		return nil
@@ -95,20 +99,39 @@ func (q *relation) collect(add func(*execution, *rowSet) bool) func(*execution) 
 	}
 }
 
-func (b *binder) inSubquery(operand *expr, q *relation) *expr {
-	operand, member := b.comparable("=", operand, slotExpr(q.columns[0], q.result.from))
+// inSubquery binds IN for a value, or for the fields of a row.
+func (b *binder) inSubquery(operands []*expr, q *relation) *expr {
+	members := make([]*expr, len(operands))
+	for i := range operands {
+		operands[i], members[i] = b.comparable("=", operands[i], slotExpr(q.columns[i], q.result.from+i))
+	}
+
+	isRow, wanted, member := len(operands) > 1, b.allocate(len(operands)), b.allocate(len(operands))
 	rows := q.collect(func(x *execution, set *rowSet) bool {
-		v := member.eval(x)
-		set.hasNull = set.hasNull || v.IsNull()
-		x.firstTime(&set.members, v)
+		x.project(members, member)
+		set.hasNull = set.hasNull || slices.ContainsFunc(x.values(member), row.Value.IsNull)
+		if x.firstTime(&set.members, x.values(member)...) && isRow {
+			set.rows = append(set.rows, x.keep(x.values(member)))
+		}
 		return true
 	})
-	return newExpr(opSubquery, types.Bool, append([]*expr{operand}, q.outer...), func(x *execution) row.Value {
-		v, set := operand.eval(x), rows(x)
-		found := set.members[string(appendKey(nil, v))]
-		if set.count > 0 && (v.IsNull() || !found && set.hasNull) {
+
+	return newExpr(opSubquery, types.Bool, slices.Concat(operands, q.outer), func(x *execution) row.Value {
+		x.project(operands, wanted)
+		values, set := x.values(wanted), rows(x)
+		var key []byte
+		for _, v := range values {
+			key = appendKey(key, v)
+		}
+
+		hasNull := slices.ContainsFunc(values, row.Value.IsNull)
+		if set.members[string(key)] && !hasNull {
+			return row.NewBool(true)
+		}
+		unknown := set.count > 0 && (hasNull || set.hasNull)
+		if unknown && (!isRow || slices.ContainsFunc(set.rows, func(r []row.Value) bool { return x.poll() && mayBeEqual(r, values) })) {
 			return row.Value{}
 		}
-		return row.NewBool(found)
+		return row.NewBool(false)
 	})
 }

@@ -24,23 +24,32 @@ type modification struct {
 }
 
 func (b *binder) update(n *ast.UpdateStmt) {
-	b.Use(n, "Relation", "TargetList", "WhereClause", "ReturningClause")
+	b.Use(n, "Relation", "TargetList", "FromClause", "WhereClause", "ReturningClause", "WithClause")
+	b.scope = &scope{parent: b.scope}
+	b.with(n.WithClause)
 	m := &modification{writer: b.target(n.Relation, "UPDATE", catalog.Update), kind: db.Update}
-	b.modify(m, "Update", n.Relation, n.WhereClause, n.TargetList, n.ReturningClause)
+	b.modify(m, "Update", n.Relation, n.FromClause, n.WhereClause, n.TargetList, n.ReturningClause)
 }
 
 func (b *binder) delete(n *ast.DeleteStmt) {
-	b.Use(n, "Relation", "WhereClause", "ReturningClause")
+	b.Use(n, "Relation", "UsingClause", "WhereClause", "ReturningClause", "WithClause")
+	b.scope = &scope{parent: b.scope}
+	b.with(n.WithClause)
 	m := &modification{writer: b.target(n.Relation, "DELETE", catalog.Delete), kind: db.Delete}
-	b.modify(m, "Delete", n.Relation, n.WhereClause, nil, n.ReturningClause)
+	b.modify(m, "Delete", n.Relation, n.UsingClause, n.WhereClause, nil, n.ReturningClause)
 }
 
-func (b *binder) modify(m *modification, label string, name *ast.RangeVar, where *ast.Node, sets []*ast.Node, returning *ast.ReturningClause) {
+func (b *binder) modify(m *modification, label string, name *ast.RangeVar, from []*ast.Node, where *ast.Node, sets []*ast.Node,
+	returning *ast.ReturningClause) {
 	if b.Err != nil {
 		return
 	}
-	b.plan.modifies = true
 	target := b.tableSource(m.table, name, columnsOf(m.table))
+	target.isTarget = true
+	var others *source
+	if len(from) > 0 {
+		others = b.from(from)
+	}
 	m.assigned = b.allocate(len(sets))
 	conditions := b.conditions(where, "WHERE")
 	if m.kind == db.Update {
@@ -50,25 +59,44 @@ func (b *binder) modify(m *modification, label string, name *ast.RangeVar, where
 		return
 	}
 	// PostgreSQL does log a lock on each row that a BEFORE trigger gets.
-	options := scanOptions{locking: true, changing: len(m.before) == 0}
+	options := scanOptions{changing: len(m.before) == 0}
 	if m.kind == db.Update {
 		options.strength, options.changesKey = db.LockNoKeyUpdate, m.changesKey
 	}
 	m.scan = b.planScan(target, conditions, options)
 	rows := m.scan.node()
-	locked := projectNode(lockNode(rows, m.scan, nil, span{}), m.values, m.assigned)
+	locked := lockNode(rows, m.scan, nil, span{})
+	if others != nil {
+		rows, locked = b.planJoinedTarget(m.scan, others)
+	}
+	locked = projectNode(locked, m.values, m.assigned)
 	saved := span{target.slots.from, m.assigned.to}
 	var direct *directWrite
-	if len(b.subplans) == 0 {
+	if len(b.subplans) == 0 && others == nil {
 		direct = m.planDirect()
 	}
 	b.plan.root = m.node(label, rows, func(x *execution, emit func() bool) bool {
 		if direct != nil && direct.evaluate(x) {
 			result, err := x.Conn.Exec(&direct.statement)
-			return x.Check(err) && (result.Count == 0 || emit())
+			if !x.Check(err) || result.Count == 0 {
+				return x.Err == nil
+			}
+			x.noteModified(m.table)
+			return emit()
 		}
 		return x.replay(x.materialize(locked, saved), saved, func() bool { return m.write(x, emit) })
 	})
+}
+
+// planJoinedTarget plans UPDATE ... FROM and DELETE ... USING. It returns the join, and a node that
+// locks its rows of the target and keeps the first match of each.
+func (b *binder) planJoinedTarget(target *scan, others *source) (joined, locked *node) {
+	all := span{target.slots.from, others.slots.to}
+	joined = b.planJoin(&source{slots: all, left: others, right: target.source}, target.conditions, false)
+
+	// A lock may load a newer version of a row, which the rest of the join must not see.
+	rowID := span{target.slots.to - 1, target.slots.to}
+	return joined, distinctNode(lockNode(bufferNode(joined, all), target, nil, span{}), rowID)
 }
 
 // assignments binds the list after SET.
@@ -135,6 +163,7 @@ func (m *modification) write(x *execution, emit func() bool) bool {
 	if !x.Check(err) || result.Count == 0 {
 		return x.Err == nil
 	}
+	x.noteModified(m.table)
 	return m.written(x, c) && emit()
 }
 

@@ -48,7 +48,6 @@ func (b *binder) onConflict(w *writer, target *source, name *ast.RangeVar, n *as
 	if b.Err != nil {
 		return u
 	}
-	b.plan.modifies = true
 	b.scope.columns, b.scope.tables = slices.Clone(outer.columns), slices.Clone(outer.tables)
 	b.declare("", "excluded", columnsOf(w.table), w.next.from)
 	m.assigned = b.allocate(len(n.TargetList))

@@ -48,7 +48,9 @@ func (b *binder) target(name *ast.RangeVar, event string, privilege catalog.Priv
 		b.Unsupported("%s on a view", event)
 		return nil
 	}
-	b.plan.Target = table
+	if b.plan.Target = table; !slices.Contains(b.plan.Writes, table) {
+		b.plan.Writes = append(b.plan.Writes, table)
+	}
 	b.scope = &scope{parent: b.scope, noAggregates: event}
 	w := b.newWriter(table)
 	w.event = event
@@ -226,18 +228,26 @@ func (w *writer) node(label string, input *node, write func(x *execution, emit f
 			return false
 		}
 		x.NoteWrite(w.table)
-		for i := 0; i < len(x.events) && x.step(); i++ {
-			c, w := x.events[i].change, x.events[i].writer
-			for _, key := range w.children {
-				key.parentChanged(x, c)
-			}
-			for _, key := range w.parents {
-				key.childChanged(x, c)
-			}
-			for _, t := range w.after {
-				x.fire(w, t, c)
-			}
+		if x.snapshot != db.PinnedSnapshot { // otherwise they follow the last part of the statement
+			x.fireEvents()
 		}
 		return x.replay(results, w.result, emit)
 	}}
+}
+
+// fireEvents runs the foreign keys and AFTER triggers of the statement's changes.
+func (x *execution) fireEvents() bool {
+	for i := 0; i < len(x.events) && x.step(); i++ {
+		c, w := x.events[i].change, x.events[i].writer
+		for _, key := range w.children {
+			key.parentChanged(x, c)
+		}
+		for _, key := range w.parents {
+			key.childChanged(x, c)
+		}
+		for _, t := range w.after {
+			x.fire(w, t, c)
+		}
+	}
+	return x.Err == nil
 }

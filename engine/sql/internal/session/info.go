@@ -49,7 +49,7 @@ func relations(objects ...*catalog.Object) (list []Relation) {
 }
 
 func (i *Info) describe(p *query.Plan) {
-	*i = Info{Command: i.Command, Tree: i.Tree, Reads: relations(p.Reads...), Writes: relations(p.Target), Volatile: p.Volatile, Locking: p.Locking}
+	*i = Info{Command: i.Command, Tree: i.Tree, Reads: relations(p.Reads...), Writes: relations(p.Writes...), Volatile: p.Volatile, Locking: p.Locking}
 	for _, table := range p.Tables {
 		i.Storage = append(i.Storage, table.Storage)
 	}

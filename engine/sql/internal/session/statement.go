@@ -261,7 +261,9 @@ func (s *Session) runPlan(st *Statement, params []row.Value) (tag string, err er
 	}
 	p, epoch := st.plan, s.engine.epoch
 	s.ctx.ReadOnly = s.tx.readOnly
-	s.tx.hasWritten = s.tx.hasWritten || p.Target != nil
+	s.tx.hasWritten = s.tx.hasWritten || p.Writes != nil
+	s.tx.triesToWrite = s.tx.triesToWrite || p.Writes != nil
+	s.ctx.ChangedInWith = false
 	s.announce(st)
 	count, err := p.Run(params, s.out.Row)
 	err = cmp.Or(err, s.interrupt) // a plan looks for a cancel only now and then
@@ -272,7 +274,7 @@ func (s *Session) runPlan(st *Statement, params []row.Value) (tag string, err er
 	case pgerr.Is(err, pgerr.UndefinedTable):
 		err = pgerr.New(pgerr.SerializationFailure, "could not serialize access due to concurrent DDL: %s", pgerr.From(err).Message)
 	}
-	s.tx.changedRows = s.tx.changedRows || st.isWrite() && count > 0 // after an error, the rollback resets it
+	s.tx.changedRows = s.tx.changedRows || st.isWrite() && count > 0 || s.ctx.ChangedInWith // after an error, the rollback resets it
 	switch st.Info.Command {
 	case "EXPLAIN":
 		return "EXPLAIN", err

@@ -1,5 +1,6 @@
 create table t (id int primary key, v int); create view w as select * from t; insert into t values (1, 1) --> INSERT 0 1
-with q as (select 1) select * from q --> ERROR 0A000 WITH in SELECT is not supported
+with recursive q as (select 1) select * from q --> ERROR 0A000 RECURSIVE in WITH is not supported
+select (1, 2) = (select 1, 2) --> ERROR 0A000 comparing a row with anything but a list of values is not supported
 select 1 union select 2 --> ERROR 0A000 UNION is not supported
 select distinct on (v) * from t --> ERROR 0A000 DISTINCT ON is not supported
 select sum(v) over () from t --> ERROR 0A000 a window function (OVER) is not supported
@@ -28,10 +29,8 @@ values (2), (1) order by 1 --> ERROR 0A000 ORDER BY after VALUES is not supporte
 insert into t values (1, 1) on conflict (id) where v > 0 do nothing --> ERROR 0A000 WHERE in ON CONFLICT is not supported
 insert into t values (2, 2), (3, 3) limit 1 --> ERROR 0A000 LIMIT after VALUES is not supported
 insert into w values (2, 2) --> ERROR 0A000 INSERT on a view is not supported
-update t set v = 1 from w --> ERROR 0A000 FROM in UPDATE is not supported
 update t set v[1] = 1 --> ERROR 0A000 a subscript or field selection is not supported
 update t set (id, v) = (1, 2) --> ERROR 0A000 assignment to a list of columns is not supported
-delete from t using w --> ERROR 0A000 USING in DELETE is not supported
 delete from t where current of c --> ERROR 0A000 CURRENT OF EXPR is not supported
 copy t to stdout --> ERROR 0A000 COPY TO is not supported
 copy t from stdin where v > 1 --> ERROR 0A000 WHERE in COPY is not supported
@@ -96,7 +95,7 @@ alter table shown alter id set default 1 --> ERROR 0A000 this ALTER TABLE on a v
 alter table plain_id_seq rename to other --> ERROR 0A000 renaming a view, sequence or index, or one of its columns, is not supported
 alter table plain_pkey rename to other --> ERROR 0A000 renaming a view, sequence or index, or one of its columns, is not supported
 create function whole() returns trigger language plpgsql as 'begin if row(new.*) is distinct from row(old.*) then return new; end if; return null; end' --> CREATE FUNCTION
-create trigger whole before insert on plain for each row execute function whole(); insert into plain default values --> ERROR 0A000 a row constructor is not supported
+create trigger whole before insert on plain for each row execute function whole(); insert into plain default values --> ERROR 0A000 a whole-row reference is not supported
 create or replace function whole() returns trigger language plpgsql as 'begin if old is null then return new; end if; return null; end' --> CREATE FUNCTION
 create trigger whole before insert on plain for each row execute function whole(); insert into plain default values --> ERROR 0A000 a whole-row reference is not supported
 create trigger whole before update on plain for each row when (old is distinct from new) execute function whole() --> ERROR 0A000 WHEN in CREATE TRIGGER is not supported
