@@ -22,6 +22,7 @@ const (
 	flagUnique  = 1
 	flagPrimary = 2
 	flagNoDedup = 4
+	flagPartial = 8
 	flagDesc    = 1
 )
 
@@ -54,7 +55,7 @@ func AppendTable(dst []byte, t *Table) []byte {
 
 func appendIndex(dst []byte, x *Index) []byte {
 	dst = appendName(dst, x.Name)
-	flags := flag(x.Unique, flagUnique) | flag(x.Primary, flagPrimary) | flag(x.NoDedup, flagNoDedup)
+	flags := flag(x.Unique, flagUnique) | flag(x.Primary, flagPrimary) | flag(x.NoDedup, flagNoDedup) | flag(x.Partial, flagPartial)
 	dst = append(dst, flags, byte(x.Fill), byte(len(x.Columns)))
 	for _, c := range x.Columns {
 		dst = append(dst, byte(c.Column), flag(c.Desc, flagDesc))
@@ -181,8 +182,8 @@ func (r *defReader) head() {
 
 func (r *defReader) index() Index {
 	x := Index{Name: r.name("index's name")}
-	flags := r.u8("index's flags", flagUnique|flagPrimary|flagNoDedup)
-	x.Unique, x.Primary, x.NoDedup = flags&flagUnique != 0, flags&flagPrimary != 0, flags&flagNoDedup != 0
+	flags := r.u8("index's flags", flagUnique|flagPrimary|flagNoDedup|flagPartial)
+	x.Unique, x.Primary, x.NoDedup, x.Partial = flags&flagUnique != 0, flags&flagPrimary != 0, flags&flagNoDedup != 0, flags&flagPartial != 0
 	x.Fill = r.u8("index's fill factor", 100)
 	n := r.u8("number of the index's columns", MaxKey)
 	for i := 0; i < n && r.err == nil; i++ {

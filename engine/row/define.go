@@ -49,6 +49,8 @@ type Index struct {
 	Fill    int  // percent of a leaf that a split at the right end leaves; 0: 90
 	// NoDedup keeps entries with equal keys apart, as PostgreSQL does for numeric and floating-point keys.
 	NoDedup bool `json:",omitempty"`
+	// Partial lets the index leave out the rows in which its last column is null.
+	Partial bool `json:",omitempty"`
 }
 
 // IndexColumn is one column of a key.

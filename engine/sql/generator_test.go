@@ -113,7 +113,7 @@ var grammar = map[string]string{
 		with w as (update <table> x set <set> <where> returning *) <in x y> select x.id, x.j, y.j from w x <join> <relation> y on <on> ¦
 		with w as (delete from <table> x where id = <key> returning *) insert into c select * from w returning id, (id, j) < (9, 3) ¦
 		insert into <table> as x values <row> <conflict> <returning?> ¦ insert into a as x values <row>, <row> <conflict> <returning?>`,
-	"index":     "create index on <table> (<column>) ¦ create index on <table> (<column> desc) ¦ create index on <table> (i, j) ¦ create index on <table> (i desc, j)",
+	"index":     "create index on <table> (<column>) ¦ create index on <table> (<column> desc) ¦ create index on <table> (i, j) ¦ create index on <table> (i desc, j) ¦ create index on <table> (<column>) where i is not null ¦ create index on <table> (j) where i > 0 or j is null",
 	"control":   "begin ¦ commit ¦ rollback ¦ savepoint p ¦ rollback to p ¦ commit ¦ commit",
 	"action":    "cascade ¦ set null ¦ restrict ¦ no action",
 	"columns":   "j int2 default 4, k bigint, s text, u varchar(4), h char(3), n numeric(8,2), f float8, o bool, t timestamp, r real, g uuid, m grade default 'mid', doc jsonb",

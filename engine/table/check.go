@@ -52,8 +52,9 @@ func (t *Table) Check(x *txn.Xact, report func(string)) error {
 
 // live is a row that a snapshot shows.
 type live struct {
-	at   page.TID
-	seen bool // by the index that is being checked
+	at        page.TID
+	omittedBy []*Index
+	seen      bool // by the index that is being checked
 }
 
 // liveRows are the rows that x sees, by the root of their chain.
@@ -69,7 +70,14 @@ func (t *Table) liveRows(x *txn.Xact) (map[page.TID]*live, error) {
 		if err != nil || !ok {
 			return rows, err
 		}
-		rows[r.Root] = &live{at: r.TID}
+		found := &live{at: r.TID}
+		rows[r.Root] = found
+		values, err := t.schema.Decode(r.Tuple, nil) // checkEntry reports a damaged row
+		for _, ix := range t.indexes {
+			if err == nil && ix.omits(values) {
+				found.omittedBy = append(found.omittedBy, ix)
+			}
+		}
 	}
 }
 
@@ -134,7 +142,7 @@ func (t *Table) checkEntry(x *txn.Xact, w *work, ix *Index, entry []byte, tid pa
 func (t *Table) missed(ix *Index, rows map[page.TID]*live, say func(string, ...any)) {
 	var lost []page.TID
 	for _, r := range rows { //tornvet:ordered sorted below
-		if !r.seen {
+		if !r.seen && !slices.Contains(r.omittedBy, ix) {
 			lost = append(lost, r.at)
 		}
 	}

@@ -40,7 +40,7 @@ func (t *Table) chooseStrength(w *work, r heap.Row) {
 func (t *Table) changesKey(r heap.Row, sets []Set) bool {
 	for _, ix := range t.indexes {
 		for _, s := range sets {
-			if !ix.def.Unique || !ix.key.Has(s.Column) {
+			if !ix.def.Unique || ix.def.Partial || !ix.key.Has(s.Column) {
 				continue
 			}
 			old, err := t.schema.DecodeColumn(r.Tuple, s.Column) // the update itself reports an error

@@ -37,7 +37,7 @@ func (t *Table) claimKeys(x *txn.Xact, w *work, skip func(*Index) bool) error {
 // tryClaim judges all keys once. wait is a transaction whose end decides.
 func (t *Table) tryClaim(x *txn.Xact, w *work, skip func(*Index) bool) (wait uint32, err error) {
 	for i, ix := range t.indexes {
-		if !ix.def.Unique || row.HasNull(w.entry[i]) {
+		if !ix.def.Unique || len(w.entry[i]) == 0 || row.HasNull(w.entry[i]) {
 			continue
 		}
 		id := txn.KeyLock(ix.rel, hash(w.entry[i]))

@@ -52,6 +52,9 @@ func (t *Table) check(values []row.Value) error {
 		return err
 	}
 	for _, ix := range t.indexes {
+		if ix.omits(values) {
+			continue
+		}
 		if err := ix.key.Check(values); err != nil {
 			return err
 		}
@@ -61,15 +64,25 @@ func (t *Table) check(values []row.Value) error {
 	return nil
 }
 
-// entries makes the row's entry of each index.
+// omits reports whether the index is partial and needs no entry for a row.
+func (ix *Index) omits(values []row.Value) bool {
+	return ix.def.Partial && values[ix.def.Columns[len(ix.def.Columns)-1].Column].IsNull()
+}
+
+// entries makes the row's entry of each index. It is empty if the index omits the row.
 func (t *Table) entries(w *work, values []row.Value) {
 	for i, ix := range t.indexes {
-		w.entry[i] = ix.key.AppendRow(w.entry[i][:0], values)
+		if w.entry[i] = w.entry[i][:0]; !ix.omits(values) {
+			w.entry[i] = ix.key.AppendRow(w.entry[i], values)
+		}
 	}
 }
 
 func (t *Table) addEntries(w *work, xid uint32, tid page.TID) error {
 	for i, ix := range t.indexes {
+		if len(w.entry[i]) == 0 {
+			continue
+		}
 		if err := ix.tree.Insert(xid, w.entry[i], tid); err != nil {
 			return fmt.Errorf("index %q: %w", ix.def.Name, err)
 		}

@@ -28,7 +28,7 @@ func TestAllBlockersAreListed(t *testing.T) {
 	const init = `BEGIN;
 CREATE TABLE counters (
 	id int PRIMARY KEY,
-	wait interval,
+	wait money,
 	n int,
 	address inet
 ) PARTITION BY RANGE (id);

@@ -4,6 +4,7 @@ package catalog
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -127,6 +128,8 @@ type Index struct {
 	Constraint bool `json:",omitempty"`
 	// Builder is the process that is still building the index. Queries do not use it yet.
 	Builder string `json:",omitempty"`
+	// Where is the predicate of a partial index, and Zone is as in Object.
+	Where, Zone string `json:",omitempty"`
 }
 
 // Check is a CHECK constraint.
@@ -208,7 +211,7 @@ func (o *Object) KeyColumns(index *Index) (names []string) {
 // IsKeyColumn reports whether a column is in an index that a foreign key could refer to.
 func (o *Object) IsKeyColumn(column int) bool {
 	return slices.ContainsFunc(o.Indexes, func(index Index) bool {
-		return index.Unique && slices.ContainsFunc(index.Columns, func(c row.IndexColumn) bool { return c.Column == column })
+		return index.Unique && !index.Partial && slices.ContainsFunc(index.Columns, func(c row.IndexColumn) bool { return c.Column == column })
 	})
 }
 
@@ -225,12 +228,19 @@ func (o *Object) Resources() []string {
 
 // Definition returns the backend's definition of a table. SQL checks NOT NULL
 // itself, so the backend knows it only for the primary key.
+//
+// The backend evaluates no SQL. Each partial index therefore ends with a hidden column,
+// its marker, which is true in the rows that satisfy the predicate and NULL in the others.
 func (o *Object) Definition() *row.Table {
 	def := &row.Table{Name: o.Storage, Fill: o.Fill}
 	for _, c := range o.Columns {
 		def.Columns = append(def.Columns, c.definition())
 	}
 	for _, index := range o.Indexes {
+		if index.Partial {
+			index.Columns = append(slices.Clip(index.Columns), row.IndexColumn{Column: len(def.Columns)})
+			def.Columns = append(def.Columns, row.Column{Name: fmt.Sprintf("(marker %d)", len(def.Columns)), Type: row.Bool})
+		}
 		def.Indexes = append(def.Indexes, index.Index)
 		for _, c := range index.Columns {
 			def.Columns[c.Column].NotNull = def.Columns[c.Column].NotNull || index.Primary

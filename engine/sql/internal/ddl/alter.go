@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sqlc-dev/oliphant/ast"
@@ -118,8 +119,8 @@ func (e *executor) alterColumn(a *alteration, column int, n *ast.AlterTableCmd) 
 	}
 }
 
-func (e *executor) checkUses(check catalog.Check, column string) bool {
-	expr, err := syntax.ParseExpr(check.Expr)
+func (e *executor) usesColumn(condition, column string) bool {
+	expr, err := syntax.ParseExpr(cmp.Or(condition, "true"))
 	return e.Check(err) && slices.Contains(columnsIn(expr), column)
 }
 
@@ -128,10 +129,10 @@ func (e *executor) dropColumn(a *alteration, name string, cascade bool) {
 	if len(e.names.ViewsOn(t.ID)) > 0 {
 		e.Unsupported("dropping a column of a table that a view uses")
 	}
-	t.Checks = slices.DeleteFunc(t.Checks, func(c catalog.Check) bool { return e.checkUses(c, name) })
+	t.Checks = slices.DeleteFunc(t.Checks, func(c catalog.Check) bool { return e.usesColumn(c.Expr, name) })
 	e.dropForeignKeys(t, func(k catalog.ForeignKey) bool { return slices.Contains(k.Columns, name) })
 	for _, index := range slices.Clone(t.Indexes) {
-		if slices.Contains(t.KeyColumns(&index), name) {
+		if slices.Contains(t.KeyColumns(&index), name) || e.usesColumn(index.Where, name) {
 			e.dropIndex(a, index.Name, cascade)
 		}
 	}
@@ -177,8 +178,9 @@ func (e *executor) renameColumn(t *catalog.Object, from, to string) {
 	if e.checkColumnName(to); t.Column(to) >= 0 {
 		e.Fail(pgerr.DuplicateColumn, "column %q of relation %q already exists", to, t.Name)
 	}
-	if len(e.names.ViewsOn(t.ID)) > 0 || slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return e.checkUses(c, from) }) {
-		e.Unsupported("renaming a column that a view or CHECK constraint may use")
+	if len(e.names.ViewsOn(t.ID)) > 0 || slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return e.usesColumn(c.Expr, from) }) ||
+		slices.ContainsFunc(t.Indexes, func(index catalog.Index) bool { return e.usesColumn(index.Where, from) }) {
+		e.Unsupported("renaming a column that a view, CHECK constraint or partial index may use")
 	}
 	if e.Err != nil {
 		return

@@ -180,7 +180,7 @@ func (e *executor) findParentKey(key *catalog.ForeignKey, parent *catalog.Object
 	}
 	wanted := slices.Sorted(slices.Values(key.ParentColumns))
 	for _, index := range parent.Indexes {
-		if index.Unique && index.Builder == "" && slices.Equal(wanted, slices.Sorted(slices.Values(parent.KeyColumns(&index)))) {
+		if index.Unique && !index.Partial && index.Builder == "" && slices.Equal(wanted, slices.Sorted(slices.Values(parent.KeyColumns(&index)))) {
 			key.ParentIndex = cmp.Or(key.ParentIndex, index.Name)
 		}
 	}

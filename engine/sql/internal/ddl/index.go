@@ -16,7 +16,7 @@ import (
 )
 
 func (e *executor) createIndex(n *ast.IndexStmt) {
-	e.Use(n, "Idxname", "Relation", "AccessMethod", "IndexParams", "Options", "Unique", "IfNotExists")
+	e.Use(n, "Idxname", "Relation", "AccessMethod", "IndexParams", "Options", "Unique", "IfNotExists", "WhereClause")
 	if n.AccessMethod != "btree" {
 		e.Unsupported("the index method %s", n.AccessMethod)
 	}
@@ -37,6 +37,10 @@ func (e *executor) createIndex(n *ast.IndexStmt) {
 		columns = append(columns, element.Name)
 		index.Columns = append(index.Columns, row.IndexColumn{Column: e.column(a.table, element.Name), Desc: element.Ordering == ast.SortByDir_SORTBY_DESC})
 	}
+	if index.Partial = n.WhereClause != nil; index.Partial {
+		unqualify(n.WhereClause, a.table.Name)
+		index.Where, index.Zone = e.storedExpr(n.WhereClause)
+	}
 	index.Name = e.chooseName(a.table, n.Idxname, columns, "idx")
 	e.addIndex(a, index, n.IfNotExists)
 }
@@ -54,7 +58,7 @@ func (e *executor) addIndex(a *alteration, index catalog.Index, ifNotExists bool
 			e.Unsupported("an index on column %q, a %v without a declared precision or length,", c.Name, c.Type)
 		}
 	}
-	if a.rewrite = a.rewrite || !e.Standalone; !a.rewrite {
+	if a.rewrite = a.rewrite || !e.Standalone || index.Partial; !a.rewrite {
 		index.Builder = e.Context.Machine.Name()
 		e.Pending = append(e.Pending, PendingIndex{a.table.ID, a.table.Storage, index.Index})
 	}

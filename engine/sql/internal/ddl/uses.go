@@ -75,6 +75,12 @@ func (e *executor) dropUsesOf(o *catalog.Object, cascade bool) {
 				edited.Checks = slices.DeleteFunc(edited.Checks, func(c catalog.Check) bool { return c == check })
 			}
 		}
+		for _, index := range slices.Clone(t.Indexes) {
+			if e.uses(index.Where, syntax.ParseExpr, o) {
+				e.dependency(cascade, describe(o), "index "+index.Name)
+				e.dropIndex(e.alter(t), index.Name, cascade)
+			}
+		}
 		for _, c := range slices.Clone(t.Columns) {
 			switch column := "column " + c.Name + " of " + describe(t); {
 			case hasType(c):

@@ -72,6 +72,7 @@ const (
 	AmbiguousParameter     = "42P08"
 	InvalidColumnReference = "42P10"
 	InvalidTableDefinition = "42P16"
+	InvalidDefinition      = "42P17"
 	IndeterminateType      = "42P18"
 	DiskFull               = "53100"
 	OutOfMemory            = "53200"

@@ -78,13 +78,17 @@ func indexes(_ request, t *catalog.Object) (rows [][]string) {
 				key[i] += " DESC"
 			}
 		}
+		definition := "CREATE INDEX USING btree (" + strings.Join(key, ", ") + ")"
+		if index.Partial {
+			definition += " WHERE " + index.Where
+		}
 		if index.Primary {
 			constraint = "p"
 		} else if index.Constraint {
 			constraint = "u"
 		}
 		rows = append(rows, []string{index.Name, boolText(index.Primary), boolText(index.Unique), "f", boolText(index.Builder == ""),
-			"CREATE INDEX USING btree (" + strings.Join(key, ", ") + ")", "", constraint, "f", "f", "f", "0", "f"})
+			definition, "", constraint, "f", "f", "f", "0", "f"})
 	}
 	slices.SortStableFunc(sorted(rows), func(a, b []string) int { return cmp.Compare(b[1], a[1]) }) // primary key first
 	return rows

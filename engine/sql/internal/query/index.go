@@ -103,7 +103,7 @@ type accessPath struct {
 func (p *accessPath) mayRepeat() bool { return len(p.ranges) > 1 || p.each != nil }
 
 // choosePath picks the path with the highest score, and the oldest index among equals.
-func (s *source) choosePath(conditions []*expr, restrictions []restriction, order []sortKey) (best accessPath) {
+func (b *binder) choosePath(s *source, conditions []*expr, restrictions []restriction, order []sortKey) (best accessPath) {
 	consider := func(p accessPath) {
 		if p.score > best.score {
 			best = p
@@ -111,12 +111,12 @@ func (s *source) choosePath(conditions []*expr, restrictions []restriction, orde
 	}
 	for i := range s.table.Indexes {
 		index := &s.table.Indexes[i]
-		if index.Builder != "" {
+		if index.Builder != "" || !b.covers(index, s, conditions) {
 			continue
 		}
 		r := rangeOf(index, restrictions)
 		p := accessPath{index: index, ranges: []keyRange{r}, score: r.score(index)}
-		if p.score > 0 {
+		if p.score > 0 || index.Partial {
 			p.score += scoreSingle
 		}
 		if p.ordered, p.backward = s.providesOrder(index.Columns[len(r.equal):], order); p.ordered {

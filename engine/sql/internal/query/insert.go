@@ -157,6 +157,7 @@ func (w *writer) queueInsert(x *execution, values []row.Value) {
 	st := x.Conn.Add(db.Insert, w.table.Storage)
 	st.Row, st.Confirm = append(st.Row, values...), w.conflict != nil
 	w.toStoredForm(st.Row)
+	st.Row = append(st.Row, w.markers(x)...)
 }
 
 func (w *writer) toStoredForm(values []row.Value) {
@@ -171,7 +172,7 @@ func (w *writer) toStoredForm(values []row.Value) {
 // throughout, so no row may need a trigger, a foreign key check or a sequence.
 func (w *writer) mayFreeze(x *execution, values []*expr) bool {
 	volatile := func(e *expr) bool { return e.volatile }
-	return w.freeze && len(w.before) == 0 && !w.hasAfterEvents() && x.Conn.CanFreeze() && x.IsPrivate(w.table) &&
+	return w.freeze && len(w.before)+len(w.predicates) == 0 && !w.hasAfterEvents() && x.Conn.CanFreeze() && x.IsPrivate(w.table) &&
 		!slices.ContainsFunc(values, volatile) && !slices.ContainsFunc(w.checks, volatile)
 }
 

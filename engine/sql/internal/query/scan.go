@@ -42,7 +42,7 @@ type scan struct {
 func (b *binder) planScan(s *source, conditions []*expr, options scanOptions) *scan {
 	options.locking = options.locking || s.isTarget
 	restrictions := s.restrictions(conditions)
-	sc := &scan{source: s, scanOptions: options, conditions: conditions, accessPath: s.choosePath(conditions, restrictions, options.order)}
+	sc := &scan{source: s, scanOptions: options, conditions: conditions, accessPath: b.choosePath(s, conditions, restrictions, options.order)}
 	inIndex := func(column int) bool {
 		return sc.index != nil && slices.ContainsFunc(sc.index.Columns, func(c row.IndexColumn) bool { return c.Column == column })
 	}
@@ -132,7 +132,7 @@ func (s *scan) load(x *execution, values []row.Value) {
 			x.Fail(pgerr.SerializationFailure, "could not serialize access: the enum of column %q got a new label during the statement", c.Name)
 		}
 	}
-	copy(slots[len(slots)-1:], values[len(s.columns):]) // the row ID, if any
+	copy(slots[len(slots)-1:], values[max(len(s.columns), len(values)-1):]) // the row ID, if any, follows the markers
 }
 
 // keyOwners records which range of a scan found each index key first.
@@ -169,6 +169,9 @@ func (s *scan) setRange(x *execution, st *db.Stmt, r *keyRange) bool {
 		key = append(key, v)
 	}
 	if len(key) == len(s.index.Columns) {
+		if s.index.Partial {
+			key = append(key, row.NewBool(true))
+		}
 		st.Kind, st.Key = db.Get, key
 		return true
 	}

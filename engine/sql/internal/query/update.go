@@ -159,6 +159,11 @@ func (m *modification) write(x *execution, emit func() bool) bool {
 			st.Sets = append(st.Sets, db.Set{Column: i, Value: m.table.Columns[i].Store(v)})
 		}
 	}
+	if m.kind == db.Update {
+		for i, v := range m.markers(x) {
+			st.Sets = append(st.Sets, db.Set{Column: len(c.next) + i, Value: v})
+		}
+	}
 	result, err := x.Conn.Exec(&st)
 	if !x.Check(err) || result.Count == 0 {
 		return x.Err == nil
@@ -179,7 +184,7 @@ type directWrite struct {
 func (m *modification) planDirect() *directWrite {
 	s := m.scan
 	if s.score < scoreUnique || s.mayRepeat() || len(s.conditions) > len(s.index.Columns) ||
-		len(m.before)+len(m.checks)+len(m.returning) > 0 || m.hasAfterEvents() {
+		len(m.before)+len(m.checks)+len(m.predicates)+len(m.returning) > 0 || m.hasAfterEvents() {
 		return nil
 	}
 	d := &directWrite{scan: s}

@@ -32,7 +32,7 @@ const (
 // onConflict binds the clause. Target must be the only table in scope.
 func (b *binder) onConflict(w *writer, target *source, name *ast.RangeVar, n *ast.OnConflictClause) *upsert {
 	b.Use(n, "Action", "Infer", "TargetList", "WhereClause")
-	u := &upsert{inserter: w, existing: &scan{source: target}, arbiters: b.arbiters(w.table, n.Infer)}
+	u := &upsert{inserter: w, existing: &scan{source: target}, arbiters: b.arbiters(target, n.Infer)}
 	for i := range w.table.Columns {
 		u.existing.columns = append(u.existing.columns, i)
 	}
@@ -60,10 +60,11 @@ func (b *binder) onConflict(w *writer, target *source, name *ast.RangeVar, n *as
 }
 
 // arbiters returns the unique indexes that match the conflict target, or all without one.
-func (b *binder) arbiters(table *catalog.Object, target *ast.InferClause) (indexes []*catalog.Index) {
+func (b *binder) arbiters(s *source, target *ast.InferClause) (indexes []*catalog.Index) {
+	table, conditions := s.table, b.conditions(target.GetWhereClause(), "index predicates")
 	var columns []string
 	if target != nil {
-		b.Use(target, "IndexElems", "Conname")
+		b.Use(target, "IndexElems", "Conname", "WhereClause")
 		b.Check(b.names.Require(table, catalog.Select))
 	}
 	for _, item := range target.GetIndexElems() {
@@ -78,7 +79,7 @@ func (b *binder) arbiters(table *catalog.Object, target *ast.InferClause) (index
 	for i := range table.Indexes {
 		index := &table.Indexes[i]
 		matches := target == nil || index.Constraint && index.Name == target.Conname ||
-			slices.Equal(columns, slices.Sorted(slices.Values(table.KeyColumns(index))))
+			slices.Equal(columns, slices.Sorted(slices.Values(table.KeyColumns(index)))) && b.covers(index, s, conditions)
 		if matches && index.Unique && index.Builder == "" {
 			indexes = append(indexes, index)
 		}
@@ -96,11 +97,11 @@ func (b *binder) arbiters(table *catalog.Object, target *ast.InferClause) (index
 // write inserts a row or resolves its conflict, and reports whether the statement continues.
 func (u *upsert) write(x *execution, c change, emit func() bool) bool {
 	for attempt := 0; attempt < upsertAttempts && x.Check(x.Interrupted()); attempt++ {
-		if index := u.findConflict(x, c.next, u.update != nil); index != nil {
-			return u.resolve(x, index, c.next, emit)
+		if index := u.findConflict(x, u.update != nil); index != nil {
+			return u.resolve(x, index, emit)
 		}
 		if x.Err == nil && u.tryInsert(x, c.next) {
-			u.remember(x, c.next)
+			u.remember(x, u.inserter)
 			return u.inserter.written(x, c) && emit()
 		}
 	}
@@ -108,13 +109,16 @@ func (u *upsert) write(x *execution, c change, emit func() bool) bool {
 	return false
 }
 
-// storedKey returns a row's key in an index, or nil if it has a NULL and so cannot conflict.
-func (u *upsert) storedKey(index *catalog.Index, values []row.Value) (key []row.Value) {
+// storedKey returns the key of the row being written, or nil if it has a NULL and so cannot conflict.
+func (w *writer) storedKey(x *execution, index *catalog.Index) (key []row.Value) {
 	for _, c := range index.Columns {
-		if values[c.Column].IsNull() {
-			return nil
-		}
-		key = append(key, u.inserter.table.Columns[c.Column].Store(values[c.Column]))
+		key = append(key, w.table.Columns[c.Column].Store(x.values(w.next)[c.Column]))
+	}
+	if index.Partial {
+		key = append(key, w.marker(x, index))
+	}
+	if slices.ContainsFunc(key, row.Value.IsNull) {
+		return nil
 	}
 	return key
 }
@@ -122,9 +126,9 @@ func (u *upsert) storedKey(index *catalog.Index, values []row.Value) (key []row.
 // findConflict returns the arbiter in which a row conflicts, or nil, and loads the conflicting
 // row. At repeatable read, that row must be in the snapshot. With lock, it misses a row that
 // replaces the one it waited for.
-func (u *upsert) findConflict(x *execution, values []row.Value, lock bool) *catalog.Index {
+func (u *upsert) findConflict(x *execution, lock bool) *catalog.Index {
 	for _, index := range u.arbiters {
-		key := u.storedKey(index, values)
+		key := u.inserter.storedKey(x, index)
 		if key == nil {
 			continue
 		}
@@ -175,28 +179,28 @@ func (u *upsert) tryInsert(x *execution, values []row.Value) bool {
 	// Another index may be the first to refuse a row that by now conflicts in an arbiter too.
 	name := pgerr.From(err).Constraint
 	byArbiter := name == "" || slices.ContainsFunc(u.arbiters, func(i *catalog.Index) bool { return i.Name == name })
-	if x.Check(x.Conn.Drain()) && !byArbiter && u.findConflict(x, values, false) == nil {
+	if x.Check(x.Conn.Drain()) && !byArbiter && u.findConflict(x, false) == nil {
 		x.Check(err)
 	}
 	return false
 }
 
 // remember records the keys of a row that DO UPDATE must not change again in this statement.
-func (u *upsert) remember(x *execution, values []row.Value) {
+func (u *upsert) remember(x *execution, w *writer) {
 	for _, index := range u.arbiters {
 		if u.update != nil {
-			x.firstTime(&x.upserted, append(u.storedKey(index, values), row.NewText(index.Name))...)
+			x.firstTime(&x.upserted, append(w.storedKey(x, index), row.NewText(index.Name))...)
 		}
 	}
 }
 
-func (u *upsert) resolve(x *execution, index *catalog.Index, proposed []row.Value, emit func() bool) bool {
+func (u *upsert) resolve(x *execution, index *catalog.Index, emit func() bool) bool {
 	m := u.update
 	if m == nil {
 		return x.Err == nil
 	}
 	var key []byte
-	for _, v := range append(u.storedKey(index, proposed), row.NewText(index.Name)) {
+	for _, v := range append(u.inserter.storedKey(x, index), row.NewText(index.Name)) {
 		key = appendKey(key, v)
 	}
 	if x.upserted[string(key)] {
@@ -207,7 +211,7 @@ func (u *upsert) resolve(x *execution, index *catalog.Index, proposed []row.Valu
 	}
 	m.returning, m.returned, m.result = u.inserter.returning, u.inserter.returned, u.inserter.result
 	return m.write(x, func() bool {
-		u.remember(x, x.values(m.next))
+		u.remember(x, m.writer)
 		return emit()
 	})
 }

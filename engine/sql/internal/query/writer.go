@@ -16,9 +16,10 @@ import (
 // writer applies a table's triggers and constraints to the rows that a statement changes.
 type writer struct {
 	table         *catalog.Object
-	event         string  // INSERT, UPDATE or DELETE
-	next          span    // the row being written
-	checks        []*expr // as in table.Checks
+	event         string           // INSERT, UPDATE or DELETE
+	next          span             // the row being written
+	checks        []*expr          // as in table.Checks
+	predicates    map[string]*expr // of the partial indexes, by name
 	before, after []catalog.Trigger
 	parents       []*foreignKey // keys of this table
 	children      []*foreignKey // keys that refer to this table
@@ -82,9 +83,14 @@ func (b *binder) target(name *ast.RangeVar, event string, privilege catalog.Priv
 
 // newWriter returns a writer that checks only NOT NULL and CHECK constraints.
 func (b *binder) newWriter(table *catalog.Object) *writer {
-	w := &writer{table: table, next: b.allocate(len(table.Columns))}
+	w := &writer{table: table, next: b.allocate(len(table.Columns)), predicates: map[string]*expr{}}
 	for _, check := range table.Checks {
 		w.checks = append(w.checks, b.boolean(b.storedExpr(check.Expr, check.Zone, "CHECK", columnsOf(table), w.next), "CHECK"))
+	}
+	for _, index := range table.Indexes {
+		if index.Partial {
+			w.predicates[index.Name] = b.predicate(table, &index, w.next)
+		}
 	}
 	return w
 }

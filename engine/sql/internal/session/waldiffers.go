@@ -2,6 +2,7 @@ package session
 
 import (
 	"fmt"
+	"slices"
 
 	"tornpage/engine/sql/internal/catalog"
 )
@@ -23,6 +24,8 @@ func (s services) NoteWrite(table *catalog.Object) {
 		e.walDiffers("table %s is UNLOGGED, but writes WAL here", table.Name)
 	case table.Temporary():
 		e.walDiffers("table %s is temporary, but writes WAL here", table.Name)
+	case slices.ContainsFunc(table.Indexes, func(index catalog.Index) bool { return index.Partial }):
+		e.walDiffers("table %s has a partial index, for which its rows have a hidden column here", table.Name)
 	case oversizedRows:
 		e.walDiffers("table %s has rows of over 2 kB, which PostgreSQL compresses or moves to TOAST", table.Name)
 	case oversizedKeys:

@@ -25,7 +25,7 @@ create trigger g before insert on t for each row execute function g() --> ERROR 
 create or replace view ranked as select v from t; table ranked --> SELECT 0
 
 -- What affects storage is still refused.
-create index on t (v) where v > 0 --> ERROR 0A000 WHERE in CREATE INDEX is not supported
+create index on t using hash (v) --> ERROR 0A000 the index method hash is not supported
 alter table t alter v type bigint, alter v set statistics 5 --> ERROR 0A000 ALTER TABLE ALTER COLUMN TYPE is not supported
 create materialized view m as select 1 --> ERROR 0A000 CREATE TABLE AS or CREATE MATERIALIZED VIEW is not supported
 create view t as select rank() over () --> ERROR 42P07 relation "t" already exists

@@ -26,7 +26,6 @@ create table u (a interval unique) --> ERROR 0A000 an index on column "a" of typ
 set local intervalstyle = iso_8601; select now() - now() --> ERROR 0A000 an interval with IntervalStyle = iso_8601 is not supported
 select * from pg_class --> ERROR 0A000 this query of the system catalog pg_class is not supported
 values (2), (1) order by 1 --> ERROR 0A000 ORDER BY after VALUES is not supported
-insert into t values (1, 1) on conflict (id) where v > 0 do nothing --> ERROR 0A000 WHERE in ON CONFLICT is not supported
 insert into t values (2, 2), (3, 3) limit 1 --> ERROR 0A000 LIMIT after VALUES is not supported
 insert into w values (2, 2) --> ERROR 0A000 INSERT on a view is not supported
 update t set v[1] = 1 --> ERROR 0A000 a subscript or field selection is not supported
@@ -51,7 +50,7 @@ create table u (a int generated always as (1) stored) --> ERROR 0A000 GENERATED 
 create table u (a int) partition by range (a) --> ERROR 0A000 PARTITION BY is not supported
 create table u (a int) with (autovacuum_enabled = off) --> ERROR 0A000 storage option AUTOVACUUM_ENABLED is not supported
 create temp table u (a int) on commit drop --> ERROR 0A000 ON COMMIT is not supported
-create index on t (v) where v > 0 --> ERROR 0A000 WHERE in CREATE INDEX is not supported
+create index on t (v) where timestamptz '2000-01-01' + v * interval '1 day' is null --> ERROR 0A000 an index predicate that computes with a timestamptz is not supported
 create index on t ((v + 1)) --> ERROR 0A000 an index on an expression is not supported
 create index on t (v nulls first) --> ERROR 0A000 NULLS FIRST or NULLS LAST in an index is not supported
 create index concurrently on t (v) --> ERROR 0A000 CONCURRENTLY is not supported
