@@ -23,6 +23,7 @@ var codes = []struct {
 	hint string
 }{
 	{table.ErrConflict, db.CodeSerialization, "try the transaction again"},
+	{txn.ErrDependencies, db.CodeSerialization, "try the transaction again"},
 	{txn.ErrDeadlock, db.CodeDeadlock, "try the transaction again"},
 	{errConflict, db.CodeSerialization, "begin the transaction anew; if it must read for longer, set feedback.every or read on the writer"},
 	{txn.ErrRowLocked, db.CodeLocked, ""},
@@ -40,7 +41,6 @@ var codes = []struct {
 	{txn.ErrSavepoints, db.CodeLimit, ""},
 	{errTables, db.CodeLimit, ""},
 	{engine.ErrFull, db.CodeDiskFull, ""},
-	{txn.ErrNotSupported, db.CodeNotSupported, ""},
 	{txn.ErrNoXIDs, db.CodeLimit, ""},
 	{row.ErrType, db.CodeRequest, ""},
 	{row.ErrRange, db.CodeRequest, ""},

@@ -242,6 +242,9 @@ func (s *Session) keepTable(t *table.Table) error {
 
 // readOnly refuses what a replica cannot do.
 func readOnly(st *db.Stmt) *db.Error {
+	if st.Kind == db.Begin && st.Level == db.Serializable { // the writer would not know what it reads
+		return db.Errorf(db.CodeNotSupported, "use repeatable read, or ask the writer", "isolation level serializable on a replica")
+	}
 	if !st.Kind.Writes() && st.Kind != db.Vacuum && st.Kind != db.Check && !st.ForUpdate || st.Kind.Advisory() {
 		return nil
 	}

@@ -194,6 +194,7 @@ func (s *Session) within(st *db.Stmt, out *db.Results) error {
 		out.Last().At = sn.LSN
 	}
 	err := s.statement(st, out)
+	err = cmp.Or(s.x.Doomed(), err) // a unique violation, say, might not occur in any serial order
 	if s.conflicted() {
 		err = errConflict
 	}
@@ -271,6 +272,11 @@ func (s *Session) control(st *db.Stmt, r *db.Result) bool {
 		if s.failed { // the outcome says that it was rolled back
 			r.Outcome = s.endBlock(false)
 			return true
+		}
+		if err := s.x.PrepareCommit(); err != nil {
+			r.Fail(errorOf(err))
+			s.endBlock(false)
+			return false
 		}
 		o := s.endBlock(true)
 		if err := failure(o); err != nil {

@@ -31,6 +31,10 @@ func (s *Session) statement(st *db.Stmt, out *db.Results) error {
 	if err != nil {
 		return err
 	}
+	if s.x.Level() == txn.Serializable && searchesSnapshot(st) {
+		t.NoteRead(s.x, scanOf(st))
+	}
+
 	switch st.Kind {
 	case db.Insert:
 		if s.frozen != nil {
@@ -66,6 +70,12 @@ func (s *Session) statement(st *db.Stmt, out *db.Results) error {
 		return db.Errorf(db.CodeRequest, "", "statement %v is not known", st.Kind)
 	}
 	return nil
+}
+
+// searchesSnapshot reports whether a statement looks for rows in its transaction's snapshot.
+func searchesSnapshot(st *db.Stmt) bool {
+	searches := st.Kind == db.Get || st.Kind == db.Scan || st.Kind == db.Update || st.Kind == db.Delete
+	return searches && !st.ByRowID && st.Snapshot != db.LatestSnapshot && st.Snapshot != db.SettledSnapshot
 }
 
 func (s *Session) lockTable(t *table.Table, exclusive bool, r *db.Result) error {
@@ -207,10 +217,10 @@ func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 	return err
 }
 
-// scanOf is the range that a Get or Scan reads.
+// scanOf is the range that a statement searches.
 func scanOf(st *db.Stmt) table.Scan {
 	s := table.Scan{Index: st.Index, Heap: st.Heap, From: table.Bound(st.From), To: table.Bound(st.To), Desc: st.Desc}
-	if st.Kind == db.Get {
+	if st.Kind != db.Scan {
 		s = table.KeyScan(st.Index, st.Key)
 	}
 	s.After = st.After

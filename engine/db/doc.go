@@ -60,7 +60,7 @@
 //
 //   - Begin within a block, Commit or Rollback without one, are errors, not
 //     warnings.
-//   - Serializable is refused (code not supported), never weakened.
+//   - Serializable locks the whole range of a scan, even one that stops early.
 //   - Positions to go on from take the place of cursors.
 //
 // Reading route: types.go, codec.go, server.go, client.go; then stmt.go,

@@ -72,7 +72,7 @@ type Level uint8
 const (
 	ReadCommitted  Level = iota // a snapshot for each statement
 	RepeatableRead              // one for the transaction; a lost race is CodeSerialization
-	Serializable                // refused with CodeNotSupported
+	Serializable                // also without write skew; replicas and ndb refuse it
 	levels
 )
 

@@ -223,8 +223,6 @@ func (s *Stmt) Refused(in State) *Error {
 	switch k := s.Kind; {
 	case in == Failed && k != Rollback && k != RollbackTo && k != Commit:
 		return Errorf(CodeFailedBlock, "roll back, or roll back to a savepoint", "%v in a transaction that has failed", k)
-	case k == Begin && s.Level == Serializable:
-		return Errorf(CodeNotSupported, "use repeatable read, and lock what must not change with for update", "isolation level serializable")
 	case k == Begin && block:
 		return Errorf(CodeRequest, "use a savepoint", "begin within a transaction")
 	case k.Control() && k != Begin && !block:

@@ -257,7 +257,7 @@ func TestRefused(t *testing.T) {
 	}{
 		{db.Stmt{Kind: db.Begin}, db.Idle, 0},
 		{db.Stmt{Kind: db.Begin}, db.Open, db.CodeRequest},
-		{db.Stmt{Kind: db.Begin, Level: db.Serializable}, db.Idle, db.CodeNotSupported},
+		{db.Stmt{Kind: db.Begin, Level: db.Serializable}, db.Idle, 0},
 		{db.Stmt{Kind: db.Insert}, db.Idle, 0},
 		{db.Stmt{Kind: db.Insert}, db.Open, 0},
 		{db.Stmt{Kind: db.Insert}, db.Failed, db.CodeFailedBlock},

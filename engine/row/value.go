@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"tornpage/engine/errkind"
@@ -115,4 +116,13 @@ func Add(v, delta Value) (Value, error) {
 		return Value{}, fmt.Errorf("%d plus %d: %v %w; use a wider column", v.N, delta.N, v.Kind, ErrRange)
 	}
 	return Value{Kind: v.Kind, N: sum}, nil
+}
+
+// Clone copies values together with their bytes.
+func Clone(values []Value) []Value {
+	values = slices.Clone(values)
+	for i := range values {
+		values[i].B = bytes.Clone(values[i].B)
+	}
+	return values
 }

@@ -43,8 +43,7 @@
 //
 // # Not promised
 //
-//   - Predicate locks: at repeatable read two transactions can each read what
-//     the other changes (write skew). Serializable is refused.
+//   - That a search takes its own predicate lock: the caller does, with NoteRead.
 //   - Foreign keys, checks, defaults, triggers, TOAST: a row fits on a page.
 //
 // # Departures from PostgreSQL

@@ -154,7 +154,7 @@ func (t *Table) hasKey(r heap.Row, ix *Index, key []row.Value) (bool, error) {
 // was deleted after its snapshot, and the row that x then gave the key.
 func mayRepeatKeys(x *txn.Xact) bool {
 	xid, _ := x.Tree()
-	return xid != 0 && x.Level() == txn.RepeatableRead
+	return xid != 0 && x.Level() != txn.ReadCommitted
 }
 
 // refuseSecondRow fails with ErrConflict if the lookup that found x's own row r
@@ -245,7 +245,7 @@ func (t *Table) followUpdates(x *txn.Xact, w *work, r heap.Row) (heap.Row, bool,
 		}
 		t.m.Mark("table.row-changed-meanwhile")
 		w.overtaken = true
-		if x.Level() == txn.RepeatableRead {
+		if x.Level() != txn.ReadCommitted {
 			return r, false, ErrConflict
 		}
 		if !found {
@@ -277,14 +277,5 @@ func (t *Table) inRange(x *txn.Xact, w *work, r heap.Row, s Scan) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	w.rival = ix.key.AppendRow(w.rival[:0], w.values)
-	within := func(b Bound, side int) bool {
-		if len(b.Key) == 0 {
-			return true
-		}
-		w.fresh = ix.key.AppendSearch(w.fresh[:0], b.Key)
-		d := side * ix.key.Compare(w.fresh, w.rival)
-		return d > 0 || d == 0 && b.Inclusive
-	}
-	return within(s.From, -1) && within(s.To, 1), nil
+	return ix.between(s.From, s.To, w.values), nil
 }

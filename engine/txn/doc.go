@@ -75,8 +75,8 @@
 //     transaction (snapshot isolation). To change a row whose newest version it
 //     does not see is a conflict, which the caller must refuse. Write skew is
 //     possible, as in PostgreSQL.
-//   - Serializable is refused with ErrNotSupported: it is never given as
-//     something weaker.
+//   - Serializable: repeatable read that also fails a transaction whose reads
+//     and writes might close a cycle with other serializable ones (serializable.go).
 //   - Nobody ever reads what is not published, so the SQL standard's read
 //     uncommitted has no level of its own.
 //
@@ -84,7 +84,7 @@
 //
 //   - Wrap-around of XIDs: after 2^32-2^20 of them Begin refuses, for ever.
 //     The log of the process warns 40 million earlier.
-//   - Two-phase commit, serializable isolation.
+//   - Two-phase commit.
 //   - Which transaction of a cycle is refused, other than that it is the one
 //     that would close it.
 //   - That a request for a table lock is never passed: see Acquire.

@@ -48,6 +48,9 @@ type Manager struct {
 	kept     kept       // for readers elsewhere
 	failed   error
 	Extended uint64 // horizons logged
+
+	serials     []*serialXact // by their snapshots
+	serialClock uint64
 }
 
 // NewManager starts with the state that storage found: every XID below next

@@ -96,6 +96,7 @@ func (x *Xact) End() {
 		}
 	}
 	x.t.locks.noteCommit(&x.owner, x.live)
+	x.endSerial(true)
 	x.close()
 }
 
@@ -104,6 +105,7 @@ func (x *Xact) End() {
 func (x *Xact) Abort() {
 	x.open()
 	x.t.abortAll(x.live)
+	x.endSerial(false)
 	x.close()
 }
 

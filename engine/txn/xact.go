@@ -18,7 +18,7 @@ type Level uint8
 const (
 	ReadCommitted Level = iota
 	RepeatableRead
-	Serializable // refused
+	Serializable
 )
 
 var levelNames = [...]string{"read committed", "repeatable read", "serializable"}
@@ -33,9 +33,8 @@ func (l Level) String() string {
 
 // Errors of transactions.
 var (
-	ErrNotSupported = errors.New("not supported")
-	ErrNoSavepoint  = errors.New("no such savepoint")
-	ErrSavepoints   = errors.New("too many savepoints")
+	ErrNoSavepoint = errors.New("no such savepoint")
+	ErrSavepoints  = errors.New("too many savepoints")
 )
 
 // maxStatusPages is on how many status pages the XIDs of one transaction may
@@ -65,7 +64,8 @@ type Xact struct {
 	state  xactState
 	next   *Xact
 
-	hiddenFrom uint32 // the first own XID that WithPinnedSnapshot hides; 0: none
+	hiddenFrom uint32      // the first own XID that WithPinnedSnapshot hides; 0: none
+	serial     *serialXact // nil unless it is serializable and has its snapshot
 }
 
 var _ heap.Xact = (*Xact)(nil)
@@ -92,9 +92,6 @@ func (t *Manager) Start(level Level) (*Xact, error) {
 	switch {
 	case t.locks == nil:
 		invariant.Broken("T6", "a transaction begins without a lock table")
-	case level > RepeatableRead:
-		return nil, fmt.Errorf("%w: isolation level %v; use repeatable read and lock what must not change (for update)",
-			ErrNotSupported, level)
 	case t.failed != nil:
 		return nil, t.failed
 	}
@@ -140,6 +137,9 @@ func (x *Xact) Statement() {
 	x.open()
 	if x.snap != nil && x.level != ReadCommitted {
 		return
+	}
+	if x.level == Serializable && x.serial == nil {
+		x.beginSerial()
 	}
 	old := x.snap
 	x.snap = x.t.Take()

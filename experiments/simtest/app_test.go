@@ -208,7 +208,7 @@ func TestAppMistakes(t *testing.T) {
 		{"App needs an Operation", oneTable, nil},
 		{"Schema:2: syntax error", oneTable + ";\nCREATE TABEL u (n int)", insert},
 		{`SQL cannot run: relation "t" does not exist`, "", insert},
-		{"SQLSTATE 0A000", oneTable, exec("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM t")},
+		{"SQLSTATE 0A000", oneTable, exec("SELECT 1 UNION SELECT 2")},
 		{"last error was: ERROR: division by zero", oneTable, exec("SELECT 1 / 0")},
 		{"inconclusive: no operation of the application", oneTable, func(*simtest.Session) error { return nil }},
 		{"last error of a statement was: null value", "CREATE TABLE t (n bigint, m int NOT NULL)", reads(insert)},

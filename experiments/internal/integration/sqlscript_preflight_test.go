@@ -38,7 +38,7 @@ CREATE TABEL other (id int);
 INSERT INTO other VALUES (1);
 INSERT INTO counters (id) SELECT 1 UNION SELECT 2;
 COMMIT;`
-	const script = `BEGIN ISOLATION LEVEL SERIALIZABLE;
+	const script = `SET lock_timeout = 5;
 SELECT n FROM counters WHERE id = 0 \gset
 \if :n > 0
 	UPDATE counters
@@ -48,9 +48,9 @@ SELECT * FROM other;
 SELECT sum(n) OVER () FROM counters WHERE n = :n;
 COMMIT;`
 	for _, mode := range []string{checked, measured} {
-		want := []string{"init.sql:2: PARTITION BY", "init.sql:4: type interval", "init.sql:6: type inet", "init.sql:8: the index method gin",
+		want := []string{"init.sql:2: PARTITION BY", "init.sql:4: type money", "init.sql:6: type inet", "init.sql:8: the index method gin",
 			`init.sql:9: \copy`, "init.sql:10: syntax error", "init.sql:12: UNION",
-			"script.sql:1: transaction_isolation = serializable", "script.sql:5: syntax error", "script.sql:8: a window function"}
+			"script.sql:1: lock_timeout", "script.sql:5: syntax error", "script.sql:8: a window function"}
 		got := refusal(t, mode, init, script)
 		require.Len(t, got, len(want), "%s", strings.Join(got, "\n"))
 		for i := range want {
@@ -65,7 +65,7 @@ func TestMistakesAreRefusedOnce(t *testing.T) {
 		CREATE TRIGGER f AFTER UPDATE ON counters FOR EACH ROW EXECUTE FUNCTION f()`
 	const large = "CREATE TABLE counters (id int PRIMARY KEY, n int);\nINSERT INTO counters SELECT g, 0 FROM generate_series(1, 7000) g;\n"
 	for _, c := range []struct{ mode, init, script, want string }{
-		{checked, schema + ";\nCREATE TABLE t (\na interval)", atomic, "init.sql:10: type interval"},
+		{checked, schema + ";\nCREATE TABLE t (\na money)", atomic, "init.sql:10: type money"},
 		{checked, schema + ";\nINSERT INTO counters VALUES (1, 1)", atomic, "init.sql:9: duplicate key"},
 		{checked, schema, "UPDATE counters SET m = 1", `script.sql:1: column "m"`},
 		{checked, schema, "SELECT :undefined", "script.sql:1: syntax error"},

@@ -116,6 +116,9 @@ func (c *client) operate(r *host.Rand, conn *db.Conn) bool {
 		}
 	}
 	level := db.Level(r.N(2))
+	if c.l.serializable {
+		level = db.Serializable
+	}
 	c.begin(level)
 	err := conn.Begin(level)
 	for n := 1 + r.N(4); n > 0 && err == nil; n-- {
@@ -131,7 +134,7 @@ func (c *client) operate(r *host.Rand, conn *db.Conn) bool {
 var errChangedMind = errors.New("rolled back on purpose")
 
 // finish ends a transaction. One that only read has nothing to commit: what it
-// saw counts, whatever becomes of the session.
+// saw counts, whatever becomes of the session, unless it is serializable.
 func (c *client) finish(conn *db.Conn, err error) checkers.Outcome {
 	c.l.note(&c.l.hist.Txns[c.flight])
 	o, token := checkers.Committed, db.Token(0)
@@ -139,7 +142,7 @@ func (c *client) finish(conn *db.Conn, err error) checkers.Outcome {
 	case err != nil:
 		c.checkError(err)
 		o = c.Fail(err)
-	case c.wrote:
+	case c.wrote || c.l.serializable:
 		c.asked = true
 		outcome := conn.Commit()
 		session.NoteAcknowledgement(c.Env, outcome)

@@ -55,7 +55,9 @@ func Workload() scenario.Workload {
 		// It never reads from replicas.
 		UnreachedMarks: []string{"replica.applied", "replica.cancelled", "replica.catalog-read", "replica.kept-for-fetch", "replica.waited-for-reads"},
 		New: func(env *scenario.Env) (scenario.Driver, error) {
-			return &driver{Integrity: session.Integrity{Env: env}, commitsReads: commitsReads(env.Values)}, nil
+			l := &driver{Integrity: session.Integrity{Env: env}, commitsReads: commitsReads(env.Values)}
+			l.serializable = l.commitsReads && env.Plan.Seed%2 == 1
+			return l, nil
 		},
 	}
 }
@@ -74,6 +76,9 @@ type driver struct {
 	byHead  bool // and is there
 
 	commitsReads bool
+	// serializable holds for a whole run, because the level promises nothing beside weaker transactions.
+	// It needs commitsReads, because it also promises nothing about reads that do not commit.
+	serializable bool
 }
 
 func (l *driver) Client(share *scenario.Client) func(host.Machine) {

@@ -180,8 +180,8 @@ func (s directSession) execWithoutData(st script.Statement) (*pgwire.Result, err
 // surveyClientFiles tries each statement of sql.script and sql.check once.
 func (r *rehearsal) surveyClientFiles(m host.Machine, database db.Backend) error {
 	s, err := openDirect(m, sql.Local(database), func(st *db.Stmt) error {
-		if st.Level == db.RepeatableRead && !r.env.Offers.Has(scenario.RepeatableRead) {
-			return db.Errorf(db.CodeNotSupported, "", "this design has no repeatable read")
+		if st.Level != db.ReadCommitted && !r.env.Offers.Has(scenario.RepeatableRead) {
+			return db.Errorf(db.CodeNotSupported, "", "this design has no %v", st.Level)
 		}
 		return nil
 	})

@@ -25,7 +25,7 @@ func TestUnsupportedValuesAreRefused(t *testing.T) {
 	for line, refusedBy := range map[string]string{
 		"default_transaction_isolation = 'READ COMMITTED'":              "",
 		"default_transaction_isolation = 'repeatable read'":             "study",
-		"default_transaction_isolation = serializable":                  "study serve",
+		"default_transaction_isolation = serializable":                  "study",
 		"default_transaction_read_only = f":                             "",
 		"default_transaction_read_only = yes":                           "study",
 		"timezone = 'Etc/UTC'":                                          "",

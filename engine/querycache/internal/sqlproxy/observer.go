@@ -37,7 +37,8 @@ type observer struct {
 func (o *observer) Ready() []byte {
 	r := &o.report
 	r.context = o.session.Context()
-	r.fixedSnapshot = o.session.Status() != 'I' && o.session.Setting("transaction_isolation") == "repeatable read"
+	level := o.session.Setting("transaction_isolation") // the server must see even a single serializable query
+	r.fixedSnapshot = level == "serializable" || level == "repeatable read" && o.session.Status() != 'I'
 	if o.statements == 0 {
 		if unnamed, err := o.session.Statement(""); err == nil {
 			r.signature = signature(unnamed)

@@ -126,7 +126,7 @@ func (k *foreignKey) parentChanged(x *execution, c change) {
 		k.requireNoOrphans(x, key, action)
 		return
 	}
-	if x.Level == db.RepeatableRead && run(k.findChild, db.LatestSnapshot) {
+	if x.Level != db.ReadCommitted && run(k.findChild, db.LatestSnapshot) {
 		x.Fail(pgerr.SerializationFailure, "could not serialize access due to a concurrent change of table %q", k.child.Name)
 	}
 }

@@ -143,7 +143,7 @@ func (u *upsert) findConflict(x *execution, lock bool) *catalog.Index {
 			}))
 			return found
 		}
-		repeatable := x.Level == db.RepeatableRead
+		repeatable := x.Level != db.ReadCommitted
 		snapshot := db.LatestSnapshot
 		if u.update == nil || repeatable { // without a lock, nothing else waits for a transaction that is deleting the row
 			snapshot = db.SettledSnapshot

@@ -66,7 +66,7 @@ func concurrentDDL(table *catalog.Object) error {
 // checkSnapshot refuses tables whose storage is newer than a repeatable read snapshot.
 func (s *Session) checkSnapshot(tables []*catalog.Object) error {
 	for _, table := range tables {
-		if s.ctx.Level == db.RepeatableRead && table.StorageVersion > s.tx.snapshotVersion {
+		if s.ctx.Level != db.ReadCommitted && table.StorageVersion > s.tx.snapshotVersion {
 			return concurrentDDL(table)
 		}
 	}
@@ -149,7 +149,7 @@ func (s *Session) runDDL(st *Statement) error {
 	case s.standalone:
 		s.ctx.Level = db.ReadCommitted
 	case s.ctx.Level != db.ReadCommitted:
-		return pgerr.Unsupported("%s in a repeatable read transaction", st.Info.Command)
+		return pgerr.Unsupported("%s in a %v transaction", st.Info.Command, s.ctx.Level)
 	}
 	s.engine.builders++
 	defer func() { s.engine.builders-- }()

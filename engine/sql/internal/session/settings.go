@@ -58,7 +58,7 @@ type parameter struct {
 	reported bool
 }
 
-const isolationLevels = "read committed|read uncommitted|repeatable read"
+const isolationLevels = "read committed|read uncommitted|repeatable read|serializable"
 
 // parameters has all the settings. Every accepted value is honoured, unless the SQL
 // reference lists the setting under "Settings without effect" with the reason.

@@ -89,8 +89,11 @@ func (s *Session) Savepoint() uint64 {
 }
 
 func levelOf(name string) db.Level {
-	if name == db.RepeatableRead.String() {
+	switch name {
+	case db.RepeatableRead.String():
 		return db.RepeatableRead
+	case db.Serializable.String():
+		return db.Serializable
 	}
 	return db.ReadCommitted
 }
@@ -112,7 +115,7 @@ func (s *Session) openBlock() {
 
 // takeSnapshot opens the block, and fixes the snapshot of a repeatable read transaction.
 func (s *Session) takeSnapshot() error {
-	if s.openBlock(); s.ctx.Level != db.RepeatableRead || s.tx.hasSnapshot {
+	if s.openBlock(); s.ctx.Level == db.ReadCommitted || s.tx.hasSnapshot {
 		return nil
 	}
 	stamp, err := catalog.ReadStamp(s.ctx.Conn, db.DefaultSnapshot)
@@ -127,7 +130,7 @@ func (s *Session) FixSnapshot(st *Statement) error {
 	if !s.tx.active {
 		level = levelOf(s.current["default_"+isolation])
 	}
-	if _, isCopy := st.node.(*ast.CopyStmt); isCopy || !st.needsPlan() || level != db.RepeatableRead {
+	if _, isCopy := st.node.(*ast.CopyStmt); isCopy || !st.needsPlan() || level == db.ReadCommitted {
 		return nil
 	}
 	s.begin()

@@ -74,7 +74,7 @@ set timezone = 'CET-1CEST,M3.5.0,M10.5.0/3' --> ERROR 22023 invalid value for pa
 set work_mem = '1GB' --> ERROR 0A000 the configuration parameter "work_mem" is not supported
 listen x --> ERROR 0A000 LISTEN is not supported
 commit and chain --> ERROR 0A000 AND CHAIN is not supported
-begin isolation level serializable --> ERROR 0A000 transaction_isolation = serializable is not supported
+begin isolation level serializable, read only, deferrable --> ERROR 0A000 transaction option TRANSACTION_DEFERRABLE is not supported
 rollback --> ROLLBACK
 
 -- Limits.
