@@ -82,14 +82,18 @@ func (g *generator) writeStatement(t *table, sql, command string, run func(*exec
 		returning = t.source("a", 0).allColumns()
 		sql += " RETURNING " + commaList(returning, sqlOf)
 	}
-	return g.statement(sql, func(x *execution) expectation {
+	write := func(x *execution) expectation {
 		rows := returned(run(x))
 		want := counted(command, len(rows))
 		for i := 0; i < len(rows) && returning != nil; i++ {
 			want.rows = append(want.rows, (&env{rows: [maxSources][]value{rows[i]}}).evalAll(returning))
 		}
 		return want
-	})
+	}
+	if returning != nil && !g.cfg.NoSnapshots && g.sometimes(subqueries, 3) {
+		return g.insideWith(t, sql, write)
+	}
+	return g.statement(sql, write)
 }
 
 // assignment is an item of SET. An expr without eval is DEFAULT.
@@ -114,9 +118,13 @@ func (x *execution) assign(t *table, list []assignment, e env, values []value) {
 
 // modification returns an UPDATE, or a DELETE if there are no assignments.
 func (g *generator) modification(t *table, list []assignment, where expr) *Statement {
-	sql, command := "DELETE FROM "+t.name+" a", "DELETE"
+	sql, command, from := "DELETE FROM "+t.name+" a", "DELETE", " USING "
 	if list != nil {
-		sql, command = "UPDATE "+t.name+" a "+t.setClause(list), "UPDATE"
+		sql, command, from = "UPDATE "+t.name+" a "+t.setClause(list), "UPDATE", " FROM "
+	}
+	if where.sql != alwaysTrue.sql && g.sometimes(joins, 6) { // Reset must delete all rows
+		item, on := g.joinTwice(t)
+		sql, where = sql+from+item, and(where, on)
 	}
 	return g.writeStatement(t, sql+" WHERE "+where.sql, command, func(x *execution) []event {
 		e := env{snapshot: x.newSnapshot()}
@@ -278,7 +286,7 @@ func (g *generator) selectForUpdate(t *table) *Statement {
 		g.orderBy(q, len(t.key))
 		q.limitTo(1 + g.intn(2))
 	}
-	return g.statement(q.finish().sql+" FOR UPDATE", func(x *execution) expectation {
+	return g.statement(q.finish().sql+pick(g, " FOR UPDATE", " FOR NO KEY UPDATE", " FOR SHARE"), func(x *execution) expectation {
 		e := env{snapshot: x.newSnapshot()}
 		at := func(r *row) *env {
 			e.rows[0] = r.values

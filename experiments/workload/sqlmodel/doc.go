@@ -31,15 +31,15 @@
 //
 // # What the sqlgen workload generates
 //
-//   - Schema: Every comparable type, composite keys, indexes, CHECK, NOT NULL, UNIQUE,
+//   - Schema: Every comparable type, composite keys, (partial) indexes, CHECK, NOT NULL, UNIQUE,
 //     defaults, foreign keys with every action, triggers, a view, a sequence, a role.
 //   - Queries: Expressions and functions, joins, aggregates, subqueries, ORDER BY, LIMIT,
-//     FOR UPDATE.
+//     WITH, row comparisons, intervals, row locks. The commit lock may be an advisory lock.
 //   - Writes: INSERT, ON CONFLICT, UPDATE (also of primary keys), DELETE, COPY in three
-//     formats, TRUNCATE.
+//     formats, TRUNCATE, writes with FROM or USING or inside WITH.
 //   - DDL: Adding and dropping constraints, indexes, triggers and a column; replacing a view
 //     or function; GRANT and REVOKE.
-//   - Transactions: Both isolation levels, savepoints, statements after an error, statement
+//   - Transactions: All isolation levels, savepoints, statements after an error, statement
 //     timeouts, cancel requests, disconnects.
 //   - Protocol: Simple and extended queries, prepared statements, the binary format,
 //     portals, pipelines.
@@ -65,6 +65,7 @@
 // # Blind spots
 //
 //   - A needless deadlock or serialization failure goes unnoticed.
+//   - It judges serializable as repeatable read. The isolation workload judges the rest.
 //   - The commit lock keeps writing transactions from committing at the same moment. Other
 //     workloads test that.
 //   - ndb has no snapshots. The model skips reads that overlap a commit, and stops at the

@@ -50,7 +50,7 @@ func (g *generator) conditional(sc scope, t *dataType, depth int) expr {
 func (g *generator) integerFunction(sc scope, depth int) expr {
 	number, str := g.scalar(sc, intType, depth), g.scalar(sc, textType, depth)
 	count := func(s string) value { return integer(int64(utf8.RuneCountInString(s))) }
-	switch g.intn(8) {
+	switch g.intn(9) {
 	case 0:
 		return strict(intType, "abs(?)", func(v []value) value { return integer(max(v[0].n, -v[0].n)) }, number)
 	case 1:
@@ -70,6 +70,9 @@ func (g *generator) integerFunction(sc scope, depth int) expr {
 		return strict(intType, "(?)::int", func(v []value) value { return integer(v[0].n) }, g.predicate(sc, depth))
 	case 6:
 		return strict(intType, "(?)::"+pick(g, "text", "numeric", "float8", "real", "bigint")+"::int", func(v []value) value { return v[0] }, number)
+	case 7:
+		const shifted = "(extract(epoch FROM timestamp '2024-01-31' + interval '1 month' + (? % 100) * interval '7 hours' - timestamp '2024-03-01') / 3600)::int"
+		return strict(intType, shifted, func(v []value) value { return integer(v[0].n%100*7 - 24) }, number)
 	}
 	name := pick(g, "floor", "ceil", "trunc", "round")
 	return strict(intType, name+"(? / 2.0)::int", func(v []value) value {

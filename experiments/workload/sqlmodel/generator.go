@@ -40,6 +40,7 @@ const (
 	portals
 	pipelines
 	cancellations
+	advisoryLocks
 	featureCount
 )
 

@@ -182,6 +182,7 @@ func (g *generator) fromItem(slot, depth int) (item fromItem, sql string) {
 	default:
 		q := g.query(nil, depth-1, false)
 		sql, item.columns, item.rows = "("+q.sql+")", q.columns(), func(e *env) [][]value { return q.rows(&env{snapshot: e.snapshot}) }
+		sql = pick(g, sql, "(WITH w AS "+pick(g, "", "MATERIALIZED ")+sql+" SELECT * FROM w)")
 	}
 	return item, sql + " " + alias + " (" + commaList(item.columns, func(c column) string { return c.name }) + ")"
 }

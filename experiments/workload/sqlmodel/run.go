@@ -42,6 +42,8 @@ func (t *Transaction) commitStatements(extended bool) []*Statement {
 	lock, record := unchecked("SELECT FROM commit_lock FOR UPDATE"), "INSERT INTO commits VALUES (%s, nextval('commit_order'))"
 	if t.schema.cfg.NoSnapshots {
 		lock, record = unchecked("UPDATE commit_lock SET n = n + 1"), "INSERT INTO commits SELECT %s, n FROM commit_lock"
+	} else if t.schema.has(advisoryLocks) {
+		lock = unchecked("SELECT pg_advisory_xact_lock(1)")
 	}
 	id := strconv.FormatInt(t.ID, 10)
 	insert := &Statement{Text: fmt.Sprintf(record, id), Parameterized: fmt.Sprintf(record, "$1::bigint"), Params: [][]byte{[]byte(id)}}

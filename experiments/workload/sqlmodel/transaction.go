@@ -145,7 +145,9 @@ func (g *generator) begin(t *Transaction) []*Statement {
 	if t.readOnly {
 		modes = " READ ONLY"
 	}
-	if t.repeatable {
+	if t.repeatable && t.writes && g.oneIn(2) { // a reader may run on a replica, which refuses the level
+		modes += " ISOLATION LEVEL SERIALIZABLE"
+	} else if t.repeatable {
 		modes += " ISOLATION LEVEL REPEATABLE READ"
 	}
 	if t.repeatable && g.oneIn(4) {
