@@ -98,7 +98,7 @@ func (r *rereader) wasDropped(opened *table.Table) bool {
 // drawScan returns a scan of the heap, or of an index in either direction, and a name for it.
 func (r *rereader) drawScan(def *row.Table) (stmt db.Stmt, path string) {
 	i := int(r.rand.N(uint64(2*len(def.Indexes) + 1)))
-	if i == 2*len(def.Indexes) {
+	if i == 2*len(def.Indexes) || def.Indexes[i/2].Partial { // a partial index does not have all rows
 		return db.Stmt{Kind: db.Scan, Table: def.Name, Heap: true}, "the heap"
 	}
 	index := def.Indexes[i/2].Name
