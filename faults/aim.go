@@ -46,6 +46,7 @@ func AddAimedFaults(p Plan, s Space) Plan {
 
 // AddCommitFaults adds faults at a mark that the leader reaches between a commit and its reply. Most plans
 // lose a few acknowledgements there. A replica also lags at first, since stale reads by chance are too rare to shrink.
+// In half of the plans the leader's wall clock jumps, and with it the time that a client's lease depends on.
 func AddCommitFaults(p Plan, s Space, mark, replica string) Plan {
 	g, quiets, ok := reopen(p, s, "faults.commits")
 	if !ok {
@@ -70,6 +71,11 @@ func AddCommitFaults(p Plan, s Space, mark, replica string) Plan {
 		default:
 			g.restart(0, g.brief(), leader)
 		}
+	}
+
+	if leader := g.reaching(mark)[0]; allowing(KindSkew)(g) && g.N(2) == 0 {
+		g.anchor = OnMark(g.count(g.ops/2+1), mark, leader)
+		g.add(0, g.long(), Clock{Name: leader, Skew: oneOf(g, -time.Minute, time.Minute, time.Hour)})
 	}
 	return p.WithSteps(append(g.plan.Steps, quiets...))
 }

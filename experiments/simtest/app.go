@@ -69,7 +69,7 @@ func (s *Session) checkGoroutine() error {
 // App runs an application in place of the script of the workload sql. newApp is called for each run, so its
 // variables are that run's state. Runs are concurrent, but the clients of one run take turns and need no locks.
 //
-// Generated plans also lose acknowledgements, at the mark sql.committed. They neither weaken a guarantee
+// Generated plans also lose acknowledgements, at the mark sql.committed, and skew now(). They neither weaken a guarantee
 // of the design nor crash a client, because the invariant could not know of that.
 func App(newApp func() Application) Option {
 	useApp := func(t testing.TB, cfg *driver.Config) {

@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"database/sql"
 	"errors"
+	"flag"
 	"fmt"
 	"strings"
 	"testing"
@@ -150,16 +151,21 @@ func blog(asksWriter bool) simtest.Option {
 
 var doubleCharge, singleCharge = simtest.App(shop), simtest.App(fixedShop)
 
-var applications = []struct {
+var fixSeeds = flag.Int("app.seeds", 20, "seeds that each fixed application must pass in the full tier")
+
+type application struct {
 	name       string
 	bug, fixed simtest.Option
 	report     string
-}{
-	{"double-charge", doubleCharge, singleCharge, "acknowledgement was lost"},
-	{"job-taken-twice", queue(""), queue("FOR UPDATE"), "-> DELETE 0"},
-	{"lost-update", counter(""), counter("FOR UPDATE"), "UPDATE counter SET n = $1 with"},
-	{"stale-read", blog(false), blog(true), "-> SELECT 0"},
+	statements int // the report has fewer
 }
+
+var applications = append([]application{
+	{"double-charge", doubleCharge, singleCharge, "acknowledgement was lost", 30},
+	{"job-taken-twice", queue(""), queue("FOR UPDATE"), "-> DELETE 0", 30},
+	{"lost-update", counter(""), counter("FOR UPDATE"), "UPDATE counter SET n = $1 with", 30},
+	{"stale-read", blog(false), blog(true), "-> SELECT 0", 30},
+}, testtier.Pick(nil, coordinatingApplications)...)
 
 func TestAppBugs(t *testing.T) {
 	for _, app := range applications {
@@ -173,7 +179,7 @@ func TestAppBugs(t *testing.T) {
 			failure := builtin(t, "", "failover/sql", app.bug)
 			failure.requireFailure(t, "invariant broken")
 			assert.Contains(t, failure.log, app.report)
-			assert.Less(t, strings.Count(failure.log, " -> "), 30, "the report has few statements")
+			assert.Less(t, strings.Count(failure.log, " -> "), app.statements, failure.log)
 
 			file, _ := savedPlan(t)
 			builtin(t, "plan="+file+" shrink=0", "failover/sql", app.bug).requireFailure(t, "invariant broken")
@@ -186,7 +192,7 @@ func TestAppFixes(t *testing.T) {
 	for _, app := range applications {
 		t.Run(app.name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
-			builtin(t, testtier.Pick("seeds=2", "seeds=20"), "failover/sql", app.fixed).requirePass(t, "seeds 1 to")
+			builtin(t, testtier.Pick("seeds=2", fmt.Sprint("seeds=", *fixSeeds)), "failover/sql", app.fixed).requirePass(t, "seeds 1 to")
 		})
 	}
 }
