@@ -173,7 +173,7 @@ func (p *postgresTarget) await(name string) *result {
 		select {
 		case r := <-p.results[name]:
 			return r
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(2 * time.Millisecond):
 			if runPostgres(p.monitor, fmt.Sprintf("select pg_blocking_pids(%d)", p.conns[name].PID())).String() != "({})" {
 				return nil
 			}

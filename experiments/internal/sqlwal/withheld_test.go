@@ -17,6 +17,9 @@ INSERT INTO narrow (n, body) VALUES (0, repeat('x', 1990));
 INSERT INTO wide VALUES (1, 0, ''), (2, 0, repeat('x', 2000));
 INSERT INTO keyed VALUES (repeat('x', 600));
 CREATE INDEX ON keyed (body);
+CREATE TABLE child (parent int REFERENCES narrow);
+CREATE TABLE filtered (n int);
+CREATE INDEX ON filtered (n) WHERE n > 0;
 `
 
 func TestWALDiffers(t *testing.T) {
@@ -36,6 +39,8 @@ func TestWALDiffers(t *testing.T) {
 		{"UPDATE narrow SET body = repeat('x', 3000) WHERE id = 1;", []string{"table narrow" + toast}},
 		{"DELETE FROM wide; INSERT INTO scratch VALUES (1);", []string{"table scratch is UNLOGGED, but writes WAL here", "table wide" + toast}},
 		{"DELETE FROM keyed;", []string{"table keyed has indexed values of over 510 bytes, which PostgreSQL compresses"}},
+		{"INSERT INTO child VALUES (1);", nil},
+		{"INSERT INTO filtered VALUES (1);", []string{"table filtered has a partial index, for which its rows have a hidden column here"}},
 		{"ANALYZE narrow;", []string{"ANALYZE" + catalogs}},
 		{"CREATE TEMP TABLE IF NOT EXISTS own (n int); INSERT INTO own VALUES (1);",
 			[]string{"CREATE TABLE" + catalogs, "table own is temporary, but writes WAL here"}},
@@ -45,4 +50,8 @@ func TestWALDiffers(t *testing.T) {
 		plan := newPlan(t, "local/sql", "sql.init="+init, "sql.script="+writeFile(t, c.script), "duration=50ms")
 		assert.Equal(t, c.want, runPlan(t, plan, cache).WALDiffers, c.script)
 	}
+
+	plan := newPlan(t, "local/sql", "sql.init="+init, "sql.script="+writeFile(t, "INSERT INTO child VALUES (1);"), "duration=50ms", "clients=2")
+	assert.Equal(t, []string{"transactions lock one row at the same time, as for a foreign key, and PostgreSQL then logs multixacts"},
+		runPlan(t, plan, &bench.DatasetCache{Dir: cacheDir, Build: "test"}).WALDiffers)
 }
