@@ -172,9 +172,9 @@ explain select * from s where a = 1 order by b limit 1 --> (Limit) (  ->  Index 
 explain (costs off) delete from s where id = (select max(a) from s) --> (Delete on s) (  ->  Index Scan using s_pkey on s) (  ->  SubPlan) (        ->  Aggregate) (              ->  Seq Scan on s)
 select uuidv7() < uuidv7(), substr(uuidv7()::text, 15, 1) --> (t,7)
 select rank() over () from s --> ERROR 0A000
-with w as (select 1) select * from w --> ERROR 0A000
-update s set a = 1 from s other --> ERROR 0A000
-create index on s (a) where a > 0 --> ERROR 0A000
+with recursive w as (select 1) select * from w --> ERROR 0A000
+update s set (a, b) = (1, 2) --> ERROR 0A000
+create index on s ((a + 1)) --> ERROR 0A000
 create domain positive as int --> ERROR 0A000
 select count(*) from pg_catalog.pg_class --> ERROR 0A000
 
