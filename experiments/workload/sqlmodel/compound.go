@@ -31,8 +31,13 @@ func (g *generator) insideWith(t *table, sql string, write func(*execution) expe
 	})
 }
 
-// indexFilter returns the WHERE of a partial index. Many queries imply the first form, and few the second.
+// isEven is a predicate that partial indexes and queries share, and that many updates change.
+func isEven(s source) expr {
+	return strict(boolType, "(? % 2 = 0)", func(v []value) value { return boolean(v[0].n%2 == 0) }, s.column(numberColumn))
+}
+
+// indexFilter returns the WHERE of a partial index.
 func (g *generator) indexFilter(t *table, columns []int) string {
 	s, c := t.source("", 0), pick(g, columns[0], numberColumn)
-	return " WHERE " + pick(g, s.column(c).sql+" IS NOT NULL", g.inline(g.restriction(s.column(c), s.columns[c]).sql))
+	return " WHERE " + pick(g, isEven(s).sql, isEven(s).sql, s.column(c).sql+" IS NOT NULL", g.inline(g.restriction(s.column(c), s.columns[c]).sql))
 }

@@ -305,6 +305,8 @@ func (g *generator) where(sc scope, depth int) expr {
 	switch choice := g.intn(6); {
 	case s.indexes == nil || choice < 2:
 		return g.predicate(sc, depth)
+	case g.sometimes(indexes, 6):
+		return pick(g, and, and, or)(isEven(s), pick(g, alwaysTrue, g.predicate(sc, 0)))
 	case g.sometimes(functions, 8):
 		return g.rowComparison(s, pick(g, s.indexes...))
 	case choice == 2:

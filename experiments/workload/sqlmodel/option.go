@@ -136,7 +136,7 @@ func (g *generator) addIndex(t *table, name string) {
 		columns, create = append([]int{pick(g, refColumn, numberColumn, stringColumn)}, t.key...), "CREATE UNIQUE INDEX"
 	}
 	list := commaList(columns, func(c int) string { return t.columns[c].name + pick(g, "", "", " DESC") })
-	filter := pick(g, "", "", g.indexFilter(t, columns))
+	filter := pick(g, "", g.indexFilter(t, columns))
 	t.plain = append(t.plain, plainIndex{fmt.Sprintf("%s IF NOT EXISTS %s ON %s (%s)%s", create, name, t.name, list, filter), "DROP INDEX IF EXISTS " + name})
 	t.indexes = append(t.indexes, columns)
 }
