@@ -93,7 +93,8 @@
 // both databases. It compares parameter types, column names and types, command tags, and
 // rows in text or binary format, or else the SQLSTATE. It also checks the scripts in
 // engine/sql/testdata/postgres, which cover DDL, types, sequences, privileges, triggers and
-// concurrent sessions; -rewrite records PostgreSQL's results in them.
+// concurrent sessions; -rewrite records PostgreSQL's results in them. TestConversations
+// (-sql.conversations N) lets three sessions take random turns, and also compares who waits.
 //
 // # Asynchronous commit
 //

@@ -53,6 +53,8 @@
 //     or moves them to TOAST.
 //   - It does so in a table with an indexed value of over 510 bytes, which PostgreSQL compresses.
 //   - It writes an UNLOGGED or temporary table, for which PostgreSQL logs nothing.
+//   - It writes a table that has a partial index, whose rows have a hidden column here.
+//   - Its transactions lock one row at the same time, as for a foreign key. PostgreSQL logs multixacts then.
 //   - It runs DDL, TRUNCATE or ANALYZE, for which PostgreSQL writes its system catalogs.
 //
 // The tables are vacuumed after sql.init, as autovacuum would do within a minute. With load.vacuum=off
