@@ -183,7 +183,7 @@ func parse(words []string) (stmts []db.Stmt) {
 		st.Kind, st.Sets = db.Update, []db.Set{{Column: 1, Add: true, Value: args[1]}}
 	default:
 		st.Kind = map[string]db.Kind{"commit": db.Commit, "rollback": db.Rollback, "get": db.Get, "delete": db.Delete,
-			"scan": db.Scan, "checkpoint": db.Vacuum, "drop": db.DropTable}[words[0]]
+			"scan": db.Scan, "checkpoint": db.Vacuum, "drop": db.DropTable, "advisory-lock": db.AdvisoryLock}[words[0]]
 	}
 	return []db.Stmt{st}
 }

@@ -258,6 +258,8 @@ func (s *world) statement(who, verb string, a []string) string {
 		err = c.CreateIndex("t", &row.Index{Name: "t_v", Columns: []row.IndexColumn{{Column: 1}}})
 	case "vacuum":
 		err = c.Vacuum("t")
+	case "serializable":
+		err = c.Begin(db.Serializable)
 	case "begin":
 		err = c.Begin(db.RepeatableRead)
 	case "commit":

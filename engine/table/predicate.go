@@ -1,6 +1,7 @@
 package table
 
 import (
+	"tornpage/engine/page"
 	"tornpage/engine/row"
 	"tornpage/engine/txn"
 )
@@ -14,7 +15,17 @@ func (t *Table) NoteRead(x *txn.Xact, s Scan) {
 	}
 
 	from, to := Bound{row.Clone(s.From.Key), s.From.Inclusive}, Bound{row.Clone(s.To.Key), s.To.Inclusive}
-	x.NoteRead(t.rel, func(values []row.Value) bool { return !ix.omits(values) && ix.between(from, to, values) })
+	var values []row.Value
+	x.NoteRead(t.rel, func(version page.Tuple) bool {
+		values, err = t.schema.Decode(version, values[:0])
+		return err != nil || !ix.omits(values) && ix.between(from, to, values)
+	})
+}
+
+func (t *Table) noteNewVersion(x *txn.Xact, values []row.Value) {
+	if x.Level() == txn.Serializable {
+		x.NoteWrite(t.rel, t.schema.AppendTuple(nil, 0, values))
+	}
 }
 
 // between reports whether a row's key lies within two bounds.

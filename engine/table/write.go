@@ -26,7 +26,7 @@ func (t *Table) insert(x *txn.Xact, values []row.Value, confirm bool) error {
 	}
 	w := t.take()
 	defer t.give(w)
-	x.NoteWrite(t.rel, values)
+	t.noteNewVersion(x, values)
 	t.entries(w, values)
 	defer t.release(x, w)
 	if err := t.claimKeys(x, w, nil); err != nil {
@@ -130,14 +130,7 @@ func (t *Table) Modify(x *txn.Xact, index string, key []row.Value, sets []Set) (
 }
 
 func (t *Table) delete(x *txn.Xact, r heap.Row) (heap.Result, error) {
-	if x.Level() == txn.Serializable {
-		values, err := t.schema.Decode(r.Tuple, nil)
-		if err != nil {
-			return heap.Done, err
-		}
-		x.NoteWrite(t.rel, values)
-	}
-
+	x.NoteWrite(t.rel, r.Tuple)
 	for _, ix := range t.indexes {
 		ix.releaseKey()
 	}
@@ -185,8 +178,8 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 	if err != nil {
 		return heap.Done, err
 	}
-	x.NoteWrite(t.rel, w.values)
-	x.NoteWrite(t.rel, w.want)
+	x.NoteWrite(t.rel, r.Tuple)
+	t.noteNewVersion(x, w.want)
 	same := func(ix *Index) bool { return ix.key.Same(w.values, w.want) }
 	hot := true
 	for _, ix := range t.indexes {

@@ -6,14 +6,13 @@ import (
 	"slices"
 
 	"tornpage/engine/page"
-	"tornpage/engine/row"
 )
 
 // ErrDependencies fails a serializable transaction that might fit into no serial order.
 var ErrDependencies = errors.New("could not serialize access due to read/write dependencies among transactions")
 
 // Predicate reports whether a search would find a row. The nil Predicate finds all.
-type Predicate func(values []row.Value) bool
+type Predicate func(page.Tuple) bool
 
 const (
 	maxAccesses = 2048           // reads or writes per transaction and table; more count as the whole table
@@ -25,7 +24,7 @@ const (
 type serialXact struct {
 	began, prepared, ended uint64
 	reads                  map[page.Rel][]Predicate
-	writes                 map[page.Rel][][]row.Value // old and new versions; nil stands for any row
+	writes                 map[page.Rel][]page.Tuple // old and new versions; nil stands for any row
 
 	// A reader precedes each concurrent writer of what it has searched for.
 	before, after []*serialXact
@@ -39,7 +38,7 @@ func (t *Manager) tick() uint64 {
 
 func (x *Xact) beginSerial() {
 	x.serial = &serialXact{began: x.t.tick(), prepared: notYet, ended: notYet,
-		reads: map[page.Rel][]Predicate{}, writes: map[page.Rel][][]row.Value{}}
+		reads: map[page.Rel][]Predicate{}, writes: map[page.Rel][]page.Tuple{}}
 	x.t.serials = append(x.t.serials, x.serial)
 }
 
@@ -52,7 +51,7 @@ func remember[T any](list []T, access T) []T {
 	return append(list, access)
 }
 
-func (p Predicate) finds(values []row.Value) bool { return p == nil || values == nil || p(values) }
+func (p Predicate) finds(version page.Tuple) bool { return p == nil || version == nil || p(version) }
 
 // NoteRead records a search of a serializable transaction, as PostgreSQL's predicate locks do.
 func (x *Xact) NoteRead(rel page.Rel, p Predicate) {
@@ -66,15 +65,15 @@ func (x *Xact) NoteRead(rel page.Rel, p Predicate) {
 }
 
 // NoteWrite records a version that the transaction is about to add or remove, if it is serializable.
-func (x *Xact) NoteWrite(rel page.Rel, values []row.Value) {
+func (x *Xact) NoteWrite(rel page.Rel, version page.Tuple) {
 	writer := x.serial
 	if writer == nil {
 		return
 	}
 
-	writer.writes[rel] = remember(writer.writes[rel], row.Clone(values))
+	writer.writes[rel] = remember(writer.writes[rel], slices.Clone(version))
 	for _, reader := range x.t.serials {
-		if reader.mayPrecede(writer) && slices.ContainsFunc(reader.reads[rel], func(p Predicate) bool { return p.finds(values) }) {
+		if reader.mayPrecede(writer) && slices.ContainsFunc(reader.reads[rel], func(p Predicate) bool { return p.finds(version) }) {
 			reader.precede(writer, writer)
 		}
 	}
