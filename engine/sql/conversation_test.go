@@ -45,7 +45,8 @@ var conversationTopics = [][]string{
 		"insert into child values (?, ?, false)",
 		"update child set parent = ? where id = ? and not active",
 		"delete from {parent|child} where id = ?",
-		"update parent set {n = n + 1|n = n + 1|id = ?} where id = ?",
+		"update parent set n = n + 1 where id = ?",
+		"update parent set id = ? where id = ?",
 	},
 	{
 		"insert into parent values (?, 5){| on conflict do nothing| on conflict (id) do update set n = parent.n + 1} returning *",
