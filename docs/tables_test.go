@@ -105,7 +105,7 @@ func excerpt(text string, columns []string, names ...string) (string, error) {
 func recordedErrors(text, quantity string) (percents []int, err error) {
 	for _, row := range tableRows(text) {
 		i := slices.IndexFunc(row.header, func(name string) bool { return strings.HasPrefix(name, "Measured "+quantity) })
-		if i < 0 {
+		if i < 0 || row.cells[i+2] == "withheld" {
 			continue
 		}
 

@@ -99,7 +99,7 @@ func (more Aliases) Normalize(kv KV, known []string) (KV, error) {
 }
 
 // pageCounts are the settings that count 8 KiB pages, and also take a size with a unit.
-var pageCounts = []string{"pool.pages", "redo.pages", "disk.cache", "standby.pool.pages", "disk.standby.cache", "quorum.cache"}
+var pageCounts = []string{"pool.pages", "redo.pages", "disk.cache", "standby.pool.pages", "disk.standby.cache", "disk.storage.cache", "quorum.cache"}
 
 // sizeToWholePages rounds up, because 0 pages can mean no limit.
 func sizeToWholePages(value string) (string, error) {

@@ -23,6 +23,16 @@ func (p *Pool) Dirty(buf []page.ID) []page.ID {
 	return buf
 }
 
+// DirtyCount returns how many pages Dirty would list. It begins no checkpoint.
+func (p *Pool) DirtyCount() (n int) {
+	for i := range p.frames {
+		if f := &p.frames[i]; f.mapped && (f.dirty || f.writing) {
+			n++
+		}
+	}
+	return n
+}
+
 // Checkpoints counts those that storage has begun: the calls of Dirty.
 func (p *Pool) Checkpoints() uint64 { return p.asked }
 

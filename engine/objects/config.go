@@ -24,6 +24,8 @@ type Config struct {
 	Tries int
 	// Latency is added to the time that network and disk take. Default none.
 	Latency Latency
+	// UploadLatency, if set, replaces Latency for every request but a get.
+	UploadLatency Latency
 	// MaxPending bounds the bytes of the puts that the service holds in memory. It
 	// refuses a put beyond that, like S3's 503 Slow Down, unless it is the only one.
 	// Default no limit.
@@ -72,7 +74,7 @@ func (c Config) withDefaults() Config {
 		c.Disk = "objects"
 	}
 	if c.Timeout <= 0 {
-		c.Timeout = 200*time.Millisecond + 2*(max(c.Latency.Min, c.Latency.Max, 0)+c.Latency.transfer(MaxObject))
+		c.Timeout = 200*time.Millisecond + 2*(max(c.Latency.Min, c.Latency.Max, c.UploadLatency.Max, 0)+c.Latency.transfer(MaxObject))
 	}
 	if c.Pause <= 0 {
 		c.Pause = 20 * time.Millisecond

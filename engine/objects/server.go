@@ -19,9 +19,10 @@ type server struct {
 	all  index
 	last uint64 // number of the newest put
 
-	unresolved index // by digest: objects whose long key could not be read yet
-	latency    Latency
-	rand       host.Rand
+	unresolved    index // by digest: objects whose long key could not be read yet
+	latency       Latency
+	uploadLatency Latency
+	rand          host.Rand
 
 	busy []string   // keys that are being put or deleted
 	free *host.Cond // one of them no longer is
@@ -53,7 +54,7 @@ func Run(m host.Machine, cfg Config) {
 		m.Logf("objects: %v", err)
 	}
 	s.maxPending = cmp.Or(cfg.MaxPending, math.MaxInt)
-	s.latency, s.rand = cfg.Latency, m.Rand("objects.latency", 0)
+	s.latency, s.uploadLatency, s.rand = cfg.Latency, cmp.Or(cfg.UploadLatency, cfg.Latency), m.Rand("objects.latency", 0)
 	m.Logf("objects: %d objects", len(s.all))
 	m.Listen(cfg.Port, s.accept)
 	for {
@@ -82,10 +83,15 @@ func (s *server) accept(c host.Conn) {
 		q.body = s.keep(&q)
 		s.pending += len(q.body)
 		s.m.Go("object request", func() {
+			latency := s.uploadLatency
+			if q.op == opGet {
+				latency = s.latency
+			}
+
 			// The delay comes first, so that overlapping requests take effect in any order.
-			s.delay(s.latency.Draw(&s.rand, len(q.body)))
+			s.delay(latency.Draw(&s.rand, len(q.body)))
 			a := s.do(&q)
-			s.delay(s.latency.transfer(len(a.body)))
+			s.delay(latency.transfer(len(a.body)))
 			s.pending -= len(q.body)
 			if cap(q.body) <= maxSpare {
 				s.spare = append(s.spare, q.body)

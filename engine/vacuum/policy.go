@@ -70,14 +70,18 @@ type Policy struct {
 // Due reports that a table with these counters wants a vacuum. More than the
 // bound is wanted, not the bound itself (relation_needs_vacanalyze).
 func (p Policy) Due(c Counters) bool {
-	dead := orDefault(p.Threshold, 50) + share(c.Live, p.Share)
-	if c.Dead > dead {
+	if c.Dead > p.DeadLimit(c) {
 		return true
 	}
 	if p.InsertThreshold < 0 || p.SkipInsertOnly && c.Dead == 0 {
 		return false
 	}
 	return c.Inserted > uint64(orDefault(p.InsertThreshold, 1000))+share(c.Live, p.InsertShare)
+}
+
+// DeadLimit returns how many dead versions a table may have without a vacuum. It is at least 1.
+func (p Policy) DeadLimit(c Counters) uint64 {
+	return orDefault(p.Threshold, 50) + share(c.Live, p.Share)
 }
 
 // blocksToAnalyze returns how many of a table's blocks ANALYZE should now sample from. All

@@ -44,6 +44,9 @@ type Design struct {
 	CanMissCommits func(*Values) bool
 	// Measured replaces the defaults of common settings in measured runs. Those of the workload come first.
 	Measured []faults.KV
+	// CycleBytes optionally returns the WAL after which the longest cycle of Topology.Backlogs repeats.
+	// A study scales the server down until it can simulate that cycle. Checkpoints are known to it.
+	CycleBytes func(*Values) int64
 	// Faults describes the faults to draw under a workload that uses the given
 	// features. If it is nil, every node is a target of faults.LocalBudget.
 	Faults func(uses Features) Faults
@@ -201,6 +204,10 @@ type Topology struct {
 	// lacks it, or returns "". It is polled before the final power cut, which would
 	// revive a node that is stuck. A measured run calls it after most events, so it must be cheap.
 	LaggingCopy func(lsn wal.LSN) string
+	// Backlogs is the work that the servers put off, besides the writer's dirty pages and dead rows. Measured runs sample it.
+	Backlogs []Backlog
+	// SendsPages says that the writer's page writes cross the network.
+	SendsPages bool
 	// Repairing optionally describes a repair or membership change that is under way or
 	// has just ended, or returns "". The check "quiet" polls it after the workload.
 	Repairing func() string

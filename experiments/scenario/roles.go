@@ -11,7 +11,7 @@ import (
 )
 
 // RoleSettings returns the disk and CPU settings of the named roles, for a design
-// that has them: "storage", or a disk role such as "hotlog" or "safekeeper".
+// that has them: "storage" for a storage service with hardware of its own, or a disk role such as "hotlog".
 func RoleSettings(roles ...string) []Setting {
 	return slices.DeleteFunc(slices.Clone(commonSettings()), func(s Setting) bool {
 		parts := strings.Split(s.Key, ".")

@@ -32,6 +32,9 @@ type Workload struct {
 	SearchWeight uint64
 	// Measured overrides the defaults of common settings in measured runs.
 	Measured []faults.KV
+	// DivideData makes the tables smaller by a factor when a study scales the server down, and returns the factor that it achieved.
+	// It keeps the sessions from meeting in a row more often than at full size. The default is DivideKeys.
+	DivideData func(s Sizes, factor float64) (achieved float64)
 	// RequiredMarks are added to the design's, and UnreachedMarks removed from them.
 	RequiredMarks, UnreachedMarks []string
 	// NoRequiredMarks is for workloads whose statements come from the user.

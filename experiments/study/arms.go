@@ -99,6 +99,32 @@ func combinations(factors []Factor) [][]int {
 	return all
 }
 
+// crossedOptions returns the index of ArmFactor if each of its options runs with several values of other factors, and otherwise -1.
+func (s Study) crossedOptions() int {
+	i := slices.IndexFunc(s.Factors, func(f Factor) bool { return f.Name == ArmFactor && len(f.Levels) > 1 })
+	if i < 0 || len(s.Factors[i].Levels) == len(combinations(s.Factors)) {
+		return -1
+	}
+	return i
+}
+
+// references returns, for each arm, the index of the arm that it is compared with. That is the first arm,
+// or with crossedOptions the first option at the same values, so that no option is credited with the effect of those.
+func (s Study) references() []int {
+	all, options := combinations(s.Factors), s.crossedOptions()
+	references := make([]int, len(all))
+	if options < 0 {
+		return references
+	}
+
+	for i, levels := range all {
+		levels = slices.Clone(levels)
+		levels[options] = 0
+		references[i] = slices.IndexFunc(all, func(other []int) bool { return slices.Equal(other, levels) })
+	}
+	return references
+}
+
 // levelsOf returns the levels with the indexes of one combination.
 func (s Study) levelsOf(arm []int) (levels []Level) {
 	for i, f := range s.Factors {

@@ -3,7 +3,6 @@ package study
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"tornpage/experiments/study/compare"
@@ -50,19 +49,6 @@ func (r *Result) bottlenecks() string {
 		return "Bottleneck: " + strings.Join(phrases, "; ") + "."
 	}
 	return ""
-}
-
-// ingestBacklog says that a run ended before its pageserver was far enough behind to slow the writer down.
-func (r *Result) ingestBacklog() string {
-	arms := r.armsWhere(func(a *Arm) bool {
-		unthrottled := slices.ContainsFunc(a.Points, func(p *Point) bool { return p.Backpressure == 0 })
-		return a.Busiest.Name == figures.IngestLimit && a.Busiest.Utilization > 0.99 && unthrottled
-	})
-	if len(arms) == 0 {
-		return ""
-	}
-	return "Throughput is too high to last" + r.nameArms(arms) + ": a pageserver falls behind, and back-pressure has not begun. " +
-		"Lower lake.ingest-lag to see the steady state."
 }
 
 // bottleneckTable has a row for each simulated arm.

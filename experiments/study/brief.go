@@ -2,7 +2,6 @@ package study
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -64,21 +63,52 @@ func (r *Result) briefNotes(table compare.Table) []string {
 		knownError = append(knownError, nearest)
 	}
 	return withoutEmpty(r.evidence(LosesData, RefusesToStart), premises, r.movedAnswers(), r.reservations(), lag, r.safetyConditions(),
-		[]string{r.restoreLoss(), r.uncompared(validated.All()), r.briefServer(), r.cliffSentence(latencies)},
+		[]string{r.crossedOptionsNote(), r.restoreLoss(), r.uncompared(validated.All()), r.briefServer(), r.cliffSentence(latencies)},
 		[]string{strings.Join(r.advice(), " ")}, untested, []string{r.partialCycles(), r.prototypeAdvice()}, knownError, r.designNotes(r.armsWhere((*Arm).outside)),
-		[]string{r.rangesSentence(), r.failoverSentence(), r.rewindCost(), r.hintBitBurst(), r.distortedImages()})
+		[]string{r.rangesSentence(), r.oneSeedNote(), r.failoverSentence(), r.rewindCost(), r.hintBitBurst(), r.distortedImages()})
+}
+
+func (r *Result) oneSeedNote() string {
+	if r.Seeds > 1 || r.Estimate != nil || len(r.Arms) == 1 {
+		return ""
+	}
+	return "With one seed, only large differences are shown."
+}
+
+// crossedOptionsNote says what the changes in a table refer to, unless that is the first arm.
+func (r *Result) crossedOptionsNote() string {
+	if r.study.crossedOptions() < 0 {
+		return ""
+	}
+	return "Changes are from " + r.nameReference() + "."
+}
+
+// nameReference names the arms that the others are compared with.
+func (r *Result) nameReference() string {
+	options := r.study.crossedOptions()
+	if options < 0 {
+		return r.Arms[0].Name
+	}
+
+	var others []string
+	for _, f := range r.study.Factors {
+		if f.Name != ArmFactor && len(f.Levels) > 1 {
+			others = append(others, f.Name)
+		}
+	}
+	return r.study.Factors[options].Levels[0].Label + " at equal " + format.List(others)
 }
 
 // briefServer names the properties of the server that move the figures most.
 func (r *Result) briefServer() string {
-	names := []string{"data", "tables", "page_cache", "cores", "clients"}
+	names := []string{"data", "tables", "page_cache", "cores", "storage", "clients"}
 	if !r.plan.Steady { // the state after the load still matters
 		names = append(names, "vacuum")
 	}
 
 	text := describeFacts(slices.DeleteFunc(slices.Clone(r.Server), func(f Fact) bool { return !slices.Contains(names, f.Name) }))
 	if r.plan.Scale > 1 {
-		text += fmt.Sprintf("; scaled down %.0f-fold", r.plan.Scale)
+		text += "; scaled down " + strings.Replace(r.describeScales(), " to ", "- to ", 1) + "-fold"
 	}
 	if i := slices.IndexFunc(r.Arms, func(a *Arm) bool { return a.tailNote() != "" }); i >= 0 {
 		text += "; " + r.Arms[i].tailNote()
@@ -116,10 +146,10 @@ func (r *Result) briefTable(width int) compare.Table {
 
 	// The figures that differ most may be the whole gain or price of an arm.
 	axes, _ := r.axes()
-	if len(r.Arms) > 2 { // the table then has the figures of the chart
+	if len(r.Arms) > 2 || r.study.Axes != nil { // the table then has the figures of the chart
 		required = append(required, axes...)
 	}
-	pairs := r.pairWithFirst(r.Arms[1:])
+	pairs := r.pairWithReference(r.Arms[1:])
 	var moved []Metric
 	for _, e := range largestCostFirst(onePerQuantity(r.largestEffects(r.secondaryMetrics(pairs), pairs))) {
 		moved = append(moved, e.Metric)
@@ -157,7 +187,7 @@ func (r *Result) briefColumn(m Metric) (header string, cell func(*Arm) string) {
 
 // describeChange prints an arm's change from the first, or "" if none is detectable.
 func (r *Result) describeChange(a *Arm, key string) (text string) {
-	if change := a.Metrics[key].Change; change != nil && a.differs(r.Arms[0], key) {
+	if change := a.Metrics[key].Change; change != nil && a.differs(r.referenceOf(a), key) {
 		text = formatChange(*change)
 	}
 	return cmp.Or(r.rangeOfChange(a, key), text)
@@ -173,11 +203,11 @@ func formatChange(change stats.Estimate) string {
 
 // describeLargestCost names the metric in which an arm is furthest behind the first, or returns "".
 func (r *Result) describeLargestCost(a *Arm) string {
-	pairs := [][2]*Arm{{a, r.Arms[0]}}
+	pairs := r.pairWithReference([]*Arm{a})
 	effects := r.largestEffects(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)), pairs)
 	for _, isCost := range []func(effect) bool{r.isRealCost, effect.isCost} {
 		if i := slices.IndexFunc(effects, isCost); i >= 0 {
-			return effects[i].Name + " " + r.describeChange(a, effects[i].Key) + inFewerSeeds(effects[i].Key, a, r.Arms[0])
+			return effects[i].Name + " " + r.describeChange(a, effects[i].Key) + inFewerSeeds(effects[i].Key, a, r.referenceOf(a))
 		}
 	}
 	if costs := r.newCosts(r.secondaryMetrics(pairs), pairs); len(costs) > 0 {

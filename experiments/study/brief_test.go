@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/experiments/study/report/render"
 
 	"github.com/stretchr/testify/require"
 )
@@ -99,9 +100,53 @@ func TestHarmlessTearIsNoEffectOfASetting(t *testing.T) {
 
 func TestArmsThatDifferInAFurtherRunAreNotIdentical(t *testing.T) {
 	withDeltas := func(deltas float64) *Arm {
-		layers := &Arm{Points: []*Point{{Metrics: map[string]float64{hotChainP50: deltas}}}}
-		return &Arm{further: map[alternatives.Role][]*Arm{alternatives.LayerCycles: {layers}}}
+		larger := &Arm{Points: []*Point{{Metrics: map[string]float64{hotChainP50: deltas}}}}
+		return &Arm{further: map[alternatives.Role][]*Arm{alternatives.LargerSize: {larger}}}
 	}
 	require.True(t, sameMeasurements(withDeltas(121), withDeltas(121)))
 	require.False(t, sameMeasurements(withDeltas(121), withDeltas(859)))
+}
+
+func TestOptionsAreComparedAtEqualValues(t *testing.T) {
+	options := Factor{Name: ArmFactor, Levels: []Level{{Label: "stock"}, {Label: "delay", Settings: Settings("commit_delay=1000")}}}
+	figures := map[string][]float64{Throughput: {100, 3000, 50, 3600}, Recovery: {100, 200, 300, 400}}
+	r := resultWithFigures(t, "design=local", figures, options, Vary("clients", "1", "32"))
+
+	require.Contains(t, shortestAnswer(r), "Compared with stock at equal clients, delay clients=32 gains most in throughput (+20%")
+	require.Equal(t, "3,000", briefCell(r, r.Arm("stock", "32"), throughputMetrics[0]))
+	require.Equal(t, "50 -50%", briefCell(r, r.Arm("delay", "1"), throughputMetrics[0]))
+
+	chart, err := r.TradeOffChart()
+	require.NoError(t, err)
+	require.Equal(t, 2, strings.Count(string(render.ScatterSVG(chart)), "<polyline"))
+}
+
+func TestSummarySpeaksOfTheAxes(t *testing.T) {
+	figures := map[string][]float64{WALBytes: {500, 100, 90}, CrossZoneBytes: {900, 900, 900}, CatchUp: {1600, 10, 800}}
+	for want, values := range map[string][]string{
+		"lowers catch-up by 99.3% (from 1.6 s to 10 ms) and makes no detectable difference to cross-zone": {"1s", "2s"},
+		"no arm clearly lowers cross-zone; quorum.suspect=2s has the lowest catch-up":                     {"1s", "2s", "3s"},
+	} {
+		r := resultWithFigures(t, "design=quorum", figures, Vary("quorum.suspect", values...))
+		r.study.Axes = []string{"cross-zone", "catch-up"}
+		text := shortestAnswer(r)
+		require.Contains(t, text, want)
+		require.NotContains(t, text, "WAL")
+	}
+}
+
+func TestOneSeedClaimsNoSmallDifference(t *testing.T) {
+	figures := map[string][]float64{Throughput: {1000, 1080}, LagMax: {1, 2.3}, CommitP99: {5, 7}, Recovery: {100, 130}}
+	r := resultWithFigures(t, "design=quorum", figures, Vary("net.zone", "60us", "61us"))
+	r.Seeds = 1
+	text := shortestAnswer(r)
+	require.NotContains(t, text, "raises")
+	require.Contains(t, text, "With one seed")
+}
+
+func TestRatioOfDiskWritesIsCheckedAtAnotherScale(t *testing.T) {
+	r := resultWithFigures(t, "", map[string][]float64{DiskBytes: {1000, 500}}, Vary("design", "local", "quorum"))
+	larger := resultWithFigures(t, "", map[string][]float64{DiskBytes: {1000, 7000}}, Vary("design", "local", "quorum"))
+	r.alternatives = []*batch{{Alternative: alternatives.Alternative{Role: alternatives.Scale, Input: "the scale"}, arms: larger.Arms}}
+	require.Contains(t, shortestAnswer(r), "changes disk writes by -50% to +600%, depending on the scale")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/scenario/protection"
+	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
@@ -132,10 +133,10 @@ func (r *Result) pairs(factor, level int) (pairs [][2]*Arm) {
 	return pairs
 }
 
-// pairWithFirst pairs each of the arms with the study's first.
-func (r *Result) pairWithFirst(arms []*Arm) (pairs [][2]*Arm) {
+// pairWithReference pairs each of the arms with the one that it is compared with.
+func (r *Result) pairWithReference(arms []*Arm) (pairs [][2]*Arm) {
 	for _, a := range arms {
-		pairs = append(pairs, [2]*Arm{a, r.Arms[0]})
+		pairs = append(pairs, [2]*Arm{a, r.referenceOf(a)})
 	}
 	return pairs
 }
@@ -172,13 +173,21 @@ func (r *Result) secondaryMetrics(pairs [][2]*Arm) []Metric {
 
 // describePairs describes throughput and WAL volume. Of the other metrics, it names the two that
 // changed most, the largest gain, the largest cost, and any cost that the first arm does not have at all.
+// If the user has chosen axes, it describes those, and of all other metrics only the largest cost.
 func (r *Result) describePairs(pairs [][2]*Arm) string {
 	if len(pairs) == 0 {
 		return ""
 	}
-	main := headlineMetrics
+	main, secondary := headlineMetrics, r.secondaryMetrics(pairs)
 	if distortsImages(pairs) {
 		main = main[:1]
+	}
+	asked := r.askedMetrics()
+	if asked != nil {
+		isAsked := func(m Metric) bool {
+			return slices.ContainsFunc(asked, func(axis Metric) bool { return axis.Key == m.Key })
+		}
+		main, secondary = asked, slices.DeleteFunc(slices.Concat(main, secondary), isAsked)
 	}
 
 	var clauses, rangeClauses, inputs, undecidedClauses, unchanged []string
@@ -194,13 +203,19 @@ func (r *Result) describePairs(pairs [][2]*Arm) string {
 		}
 	}
 
-	secondary := r.secondaryMetrics(pairs)
 	others := onePerQuantity(r.largestEffects(secondary, pairs))
 	largestCost, largestGain := slices.IndexFunc(others, effect.isCost), slices.IndexFunc(others, effect.isGain)
 	largestRealCost := slices.IndexFunc(others, r.isRealCost)
 	for i, e := range others {
 		// Beside a range, a change of less than a factor of two is as uncertain.
-		if i == largestCost || i == largestRealCost || (i < 2 || i == largestGain) && (len(inputs) == 0 || e.size() > math.Ln2) {
+		isLarge := i == largestCost || (i < 2 || i == largestGain) && (len(inputs) == 0 || e.size() > math.Ln2)
+		if i != largestRealCost && (!isLarge || asked != nil) {
+			continue
+		}
+
+		if text, on := r.describeRange(e.Metric, pairs); text != "" {
+			rangeClauses, inputs = append(rangeClauses, text), append(inputs, on...)
+		} else {
 			clauses = append(clauses, e.String())
 		}
 	}
@@ -350,15 +365,27 @@ func (a *Arm) differs(other *Arm, key string) bool {
 	d := stats.Difference(a.paired(other, key))
 	if change := a.changeFrom(other, key); change.N > 0 {
 		least := max(leastChange, countingError(key, a, other))
-		if change.N == 1 && a.estimate == nil {
-			least = max(least, leastChangeOfOneSeed)
+		if a.Scale != other.Scale { // their errors of scaling do not cancel
+			least = max(least, alternatives.ScaleTolerance)
 		}
-		if change.N == 1 && strings.Contains(key, "p99") {
-			least = leastTailChangeOfOneSeed
+		if change.N == 1 && a.estimate == nil {
+			return exceedsNoiseOfOneSeed(key, change.Median/100) && math.Abs(change.Median) >= 100*least
 		}
 		return math.Abs(change.Median) >= 100*least && (change.N == 1 || change.Excludes(0))
 	}
 	return d.N > 0 && d.Median != 0 && (d.N == 1 || d.Excludes(0))
+}
+
+// exceedsNoiseOfOneSeed reports whether a relative change is beyond what another seed usually causes.
+// The fewer events decide a metric, the more that is.
+func exceedsNoiseOfOneSeed(key string, change float64) bool {
+	switch {
+	case slices.Contains([]string{LagMax, LagMaxMiB, LongestStall, CatchUp}, key):
+		return max(1+change, 1/(1+change)) >= leastMaximumFactorOfOneSeed
+	case strings.Contains(key, "p99"), key == Recovery:
+		return math.Abs(change) >= leastTailChangeOfOneSeed
+	}
+	return math.Abs(change) >= leastChangeOfOneSeed
 }
 
 // failedRecovery returns "refused" or "corrupt" if no measured run got its data back, however quickly it restarted.

@@ -25,7 +25,7 @@ func (r *Result) Charts() []compare.Chart { return r.charts(false) }
 
 // varies reports whether a metric differs between the first arm and another.
 func (r *Result) varies(key string) bool {
-	return slices.ContainsFunc(r.Arms[1:], func(a *Arm) bool { return a.differs(r.Arms[0], key) })
+	return slices.ContainsFunc(r.Arms[1:], func(a *Arm) bool { return a.differs(r.referenceOf(a), key) })
 }
 
 // armCharts optionally leaves out the charts in which all arms look alike.

@@ -170,7 +170,7 @@ func (r *Result) partialCycles() string {
 // measuredTime returns the length of the arm's window, which with window=cycles is known only afterwards.
 func (a *Arm) measuredTime() string {
 	window := a.run.Duration("duration")
-	if achieved := a.Metrics[WindowSeconds]; (a.run.FollowsCycles() || a.run.Number("window.settle") > 0) && achieved.N > 0 {
+	if achieved := a.Metrics[WindowSeconds]; (a.run.FollowsCycles() || a.run.Number("window.settle") > 0 || achieved.Median > 1.05*window.Seconds()) && achieved.N > 0 {
 		window = time.Duration(achieved.Median * float64(time.Second)).Round(100 * time.Millisecond)
 		return window.String()
 	}
@@ -179,11 +179,20 @@ func (a *Arm) measuredTime() string {
 
 func (a *Arm) isExtrapolated() bool { return a.run.Partial && len(a.Points) > 0 && !a.WholeCycles }
 
+// describeScales prints the factors by which the arms were divided.
+func (r *Result) describeScales() string {
+	var factors []float64
+	for _, a := range r.Arms {
+		factors = append(factors, max(a.Scale, 1))
+	}
+	return describe.FormatRange(factors, func(factor float64) string { return fmt.Sprintf("%.0f", factor) })
+}
+
 // scaling is the sentence of the summary that says how the simulation differs from the server.
 func (r *Result) scaling() string {
 	var clauses []string
 	if r.plan.Scale > 1 {
-		clauses = append(clauses, fmt.Sprintf("data, caches and checkpoint distance were divided by %.0f", r.plan.Scale))
+		clauses = append(clauses, "data, caches and checkpoint distance were divided by "+r.describeScales())
 	}
 	if arms := r.armsWhere((*Arm).isExtrapolated); len(arms) > 0 {
 		where := ""

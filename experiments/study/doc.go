@@ -25,7 +25,7 @@
 //     that into a full-size Server, and adds what the user did not state. A short run without checkpoints,
 //     the survey, gives the server its Load: the throughput, and how often each page changes.
 //     A calibration file takes the survey's place, and the Setup then lists the further runs that it needs.
-//  2. Package plan divides all servers by one factor, so that a checkpoint cycle is cheap to simulate. It
+//  2. Package plan divides the servers of each scenario by one factor, so that a checkpoint cycle is cheap to simulate. It
 //     chooses a warm-up that ages the tables, and a window of whole cycles. The result is a Run for each arm.
 //  3. The queue simulates that with each seed, and NewPoint divides the window's WAL by its commits. Package
 //     figures corrects the page images for what the run could not show, in all metrics that contain WAL.
@@ -34,7 +34,7 @@
 //     through stages 2 and 3 with one seed, and end with their window. If one moves the answer,
 //     ranges.go makes it a range or adds a sentence. So do the bounds of the page images, which need no run.
 //
-// unsettled.go withholds the figures of an arm that did not cover whole cycles of its design. further.go lists every
+// unsettled.go and backlogs.go withhold the figures of an arm that did not cover whole cycles of its design. further.go lists every
 // further run, with the figures that it supplies or withholds. verdict.go judges each arm's safety from all of its runs.
 //
 // Result.Table finally prints Arm.Metrics. The folder testdata/pinned has the plans and results of twelve studies.
@@ -45,8 +45,9 @@
 // # Differences and intervals
 //
 // A change between two arms is that of their medians, with the interval of the changes seed by seed. It is reported
-// if it is at least 2% and its interval excludes zero. With one seed it must be at least 10%, or 50% for a p99
-// latency. Arms that keep up with the same rate never differ in throughput.
+// if it is at least 2% and its interval excludes zero. It must be at least 10% between arms with different scale factors.
+// With one seed it must be at least 10%, or 50% for a p99 latency or a recovery time, or fourfold for a
+// maximum. Arms that keep up with the same rate never differ in throughput.
 //
 // Intervals are Student's t, widened for the median. They assume roughly normal variation between seeds,
 // and are not corrected for multiple comparisons. A withheld figure has empty columns in CSV.
@@ -253,6 +254,8 @@
 //     seconds and few tear a page.
 //   - Long checkpoint cycles are covered by scaling the whole server down. Pacing the clients or
 //     shortening the cycle alone makes nearly every change log a page image.
+//   - Each design has its own factor, so that its figures are the same beside any other design. Arms of one
+//     design share a factor, because their errors of scaling then cancel.
 //   - A survey chooses the scale factor, not a formula for each workload, so that a user's own
 //     workload is treated like the built-in ones.
 //   - With a checkpoint_timeout under a minute, the warm-up has at most 20 cycles. Such a study is

@@ -27,7 +27,6 @@ type furtherRun struct {
 func furtherRuns() []furtherRun {
 	return []furtherRun{
 		{plan: planReruns, run: (*queue).runPoint}, // ranges.go compares them with the answer
-		{planLayerCycles, (*queue).runLayerCycles, (*Arm).layerSupplier, (*Arm).layerNote, (*Arm).withholdPartialLayerCycles},
 		{planLargerSizes, (*queue).runLargerSize, (*Arm).tailSupplier, (*Arm).tailNote, (*Arm).withholdUnsettledTail},
 		{plan: planHiddenLimits, run: (*queue).runPoint, withhold: (*Arm).withholdScaleDependent},
 		{plan: planQuietServer, run: (*queue).runQuietServer, withhold: (*Arm).withholdUptimeDependent},

@@ -48,7 +48,7 @@ func (a *Arm) withholdScaleDependent(arms []*Arm) {
 	}
 	for _, m := range []Metric{costMetrics[0], costMetrics[2], throughputMetrics[0]} {
 		own, atSize := effectOn(m.Key, a, from), effectOn(m.Key, larger, largerFrom).Estimate
-		if !takesFromLayers(arms, m.Key) && own.MovesTo(atSize, alternatives.Scale) {
+		if own.MovesTo(atSize, alternatives.Scale) {
 			a.withholdAll(fmt.Sprintf("they depend on the scale: %s was %s with %s of data, but %s with %s (declare your design's limits as Scaled settings, or give --duration)",
 				m.Name, format(own.Median), a.simulatedData(), format(atSize.Median), larger.simulatedData()))
 		}

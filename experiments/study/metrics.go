@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
@@ -138,6 +139,11 @@ type Point struct {
 	Unsettled        string `json:"unsettled,omitempty"`
 	HiddenRedo       bool   `json:"hidden_redo,omitempty"`
 
+	// Unsteady has the design's backlogs of which the window covered no whole cycles.
+	Unsteady []scenario.Backlog `json:"unsteady_backlogs,omitempty"`
+	// PageReadShare is the part of the transactions' time in which the writer was reading pages.
+	PageReadShare float64 `json:"page_read_share,omitempty"`
+
 	DataBytes float64 `json:"data_bytes,omitempty"` // of tables and indexes after the bulk load
 	// ExtrapolatedBytes is what the study added to the run's page images per transaction,
 	// to give their average over a whole checkpoint cycle. It can be negative.
@@ -212,6 +218,7 @@ func windowPoint(trial Trial, m *bench.Measurement, extra []Metric) Point {
 	p.DataBytes, p.WALDiffers = float64(m.DataBytes), m.WALDiffers
 	p.Resources, p.WholeCycles = figures.Resources(m, p.Waits), m.WholeCycles
 	p.Cycles, p.CycleCheckpoints, p.Unsettled, p.HiddenRedo = m.RedoCycles, m.CycleCheckpoints, m.Unsettled, m.HiddenRedo
+	p.Unsteady, p.PageReadShare = m.Unsteady, totalTime(m.PageReadLatency)/max(totalTime(m.TransactionLatency), 1)
 	p.LockWaits, p.Backpressure = float64(m.LockWaits)/float64(m.Duration), float64(m.Backpressure)/float64(m.Duration)
 	p.RootWaits = map[string]float64{}
 	for event, waited := range m.RootWaits {
@@ -225,6 +232,8 @@ func windowPoint(trial Trial, m *bench.Measurement, extra []Metric) Point {
 	}
 	return p
 }
+
+func totalTime(h *hdrhistogram.Histogram) float64 { return h.Mean() * float64(h.TotalCount()) }
 
 // Suffixes of the keys of metrics that come from counters.
 const perTxn, perMinute = "_per_txn", "_per_min"

@@ -25,7 +25,7 @@ func (r *Result) Report() *compare.Report {
 	}
 	for _, a := range r.Arms[1:] {
 		for _, m := range r.measured(slices.Concat(speedMetrics, costMetrics, r.ownMetrics())) {
-			if own, first := a.Metrics[m.Key], r.Arms[0].Metrics[m.Key]; own.N > 0 && first.N > 0 {
+			if own, first := a.Metrics[m.Key], r.referenceOf(a).Metrics[m.Key]; own.N > 0 && first.N > 0 && a != r.referenceOf(a) {
 				rep.Points = append(rep.Points, compare.Point{Group: r.Scenario, Case: a.Name, What: m.Key, There: first.Median, Here: own.Median})
 			}
 		}

@@ -82,7 +82,6 @@ func (r *Result) answer() string {
 
 // leaders names the best of many arms, among those that kept their data.
 func (r *Result) leaders() string {
-	first := r.Arms[0]
 	arms := slices.DeleteFunc(slices.Clone(r.Arms), (*Arm).isUnsafe)
 	if len(arms) == 0 {
 		return "Every arm is unsafe."
@@ -94,7 +93,7 @@ func (r *Result) leaders() string {
 		var best *Arm
 		for _, a := range arms {
 			change := a.Metrics[m.Key].Change
-			improves := change != nil && sign*change.Median > 0 && a.differs(first, m.Key)
+			improves := change != nil && sign*change.Median > 0 && a.differs(r.referenceOf(a), m.Key)
 			if improves && (best == nil || sign*change.Median > sign*best.Metrics[m.Key].Change.Median) {
 				best = a
 			}
@@ -103,31 +102,44 @@ func (r *Result) leaders() string {
 			clauses = append(clauses, "no arm "+more)
 			return
 		}
-		change := r.describeChange(best, m.Key) + inFewerSeeds(m.Key, best, first)
+		change := r.describeChange(best, m.Key) + inFewerSeeds(m.Key, best, r.referenceOf(best))
 		if cost := r.describeLargestCost(best); cost != "" && !priced[best] {
 			priced[best] = true
 			change += ", at the price of " + cost
 		}
-		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", r.nameChange(best), most, change))
+		name := r.nameChange(best)
+		if r.study.crossedOptions() >= 0 { // its figure need not be the best of all, because the other values have an effect too
+			name, most = best.Name, "gains most in "+m.Name
+		}
+		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", name, most, change))
 	}
-	if r.comparesThroughput() {
+
+	asked := r.askedMetrics()
+	for _, m := range asked {
+		if isThroughput(m.Key) {
+			lead(m, 1, "has the highest "+m.Name, "clearly raises "+m.Name)
+		} else {
+			lead(m, -1, "has the lowest "+m.Name, "clearly lowers "+m.Name)
+		}
+	}
+	if asked == nil && r.comparesThroughput() {
 		lead(throughputMetrics[0], 1, "is fastest", "is clearly faster")
 	}
-	if r.comparesWAL() {
+	if asked == nil && r.comparesWAL() {
 		lead(costMetrics[0], -1, "writes the least WAL", "clearly writes less WAL")
 	}
 
 	// The largest gain may be in neither of those figures.
-	pairs := r.pairWithFirst(arms)
-	if gains := slices.DeleteFunc(r.largestEffects(r.secondaryMetrics(pairs), pairs), effect.isCost); len(gains) > 0 {
+	pairs := r.pairWithReference(arms)
+	if gains := slices.DeleteFunc(r.largestEffects(r.secondaryMetrics(pairs), pairs), effect.isCost); len(gains) > 0 && asked == nil {
 		lead(gains[0].Metric, -1, "has the lowest "+gains[0].Name, "")
 	}
 
 	if len(clauses) == 0 {
-		return "The table compares the arms with " + first.Name + "."
+		return "The table compares the arms with " + r.nameReference() + "."
 	}
 
-	opening := "Compared with " + first.Name
+	opening := "Compared with " + r.nameReference()
 	if unsafe := len(r.Arms) - len(arms); unsafe > 0 {
 		opening += " and leaving out " + format.Plural(unsafe, "unsafe arm")
 	}

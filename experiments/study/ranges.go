@@ -71,11 +71,16 @@ func effectOn(key string, a, from *Arm) alternatives.Effect {
 func (r *Result) rangeOf(key string, a, from *Arm) Range {
 	own := effectOn(key, a, from)
 	found := Range{Arm: a.Name, Metric: key, Low: own.Median, High: own.Median}
-	if takesFromLayers(r.Arms, key) {
+	isHeadline := slices.ContainsFunc(headlineMetrics, func(m Metric) bool { return m.Key == key })
+	if !isHeadline && key != DiskBytes {
 		return found
 	}
 
 	for _, b := range r.alternatives {
+		if !isHeadline && (b.Role != alternatives.Scale || a == from) { // only the ratios of disk writes are checked, and only for the scale
+			continue
+		}
+
 		other := effectOn(key, b.arms[slices.Index(r.Arms, a)], b.arms[slices.Index(r.Arms, from)]).Estimate
 		if b.Role == alternatives.FullLoadScale || b.withheld[key] != "" || own.N == 0 || other.N == 0 {
 			continue
@@ -99,8 +104,8 @@ var headlineMetrics = []Metric{throughputMetrics[0], costMetrics[0]}
 // findRanges returns the effects of the arms that depend on a choice.
 func (r *Result) findRanges() (ranges []Range) {
 	for _, a := range r.Arms {
-		for _, m := range r.measured(headlineMetrics) {
-			if found := r.rangeOf(m.Key, a, r.Arms[0]); len(found.Inputs) > 0 {
+		for _, m := range r.measured(append(slices.Clip(headlineMetrics), costMetrics[2])) {
+			if found := r.rangeOf(m.Key, a, r.referenceOf(a)); len(found.Inputs) > 0 {
 				ranges = append(ranges, found)
 			}
 		}
@@ -111,7 +116,7 @@ func (r *Result) findRanges() (ranges []Range) {
 // rangeOfChange prints an arm's change from the first arm if that is a range, and otherwise returns "".
 func (r *Result) rangeOfChange(a *Arm, key string) string {
 	for _, found := range r.Ranges {
-		if found.Arm == a.Name && found.Metric == key && a != r.Arms[0] {
+		if found.Arm == a.Name && found.Metric == key && a != r.referenceOf(a) {
 			return formatError(found.Low/100) + " to " + formatError(found.High/100)
 		}
 	}
@@ -153,12 +158,12 @@ func (r *Result) rangesSentence() string {
 		return ""
 	}
 
-	return "Some figures change by a quarter or more" + dependingOn(inputs) + "."
+	return "Some figures are ranges" + dependingOn(inputs) + "."
 }
 
 // sharedMetrics returns the headline metrics that both the study and an alternative give.
 func (r *Result) sharedMetrics(b *batch) []Metric {
-	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" || takesFromLayers(r.Arms, m.Key) })
+	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" })
 }
 
 // mostMoved returns the index of the arm, and the metric, whose effect an alternative moves furthest. The index is -1 if it moves none.
@@ -166,13 +171,18 @@ func (r *Result) sharedMetrics(b *batch) []Metric {
 func (r *Result) mostMoved(arms []*Arm, b *batch) (arm int, metric Metric) {
 	arm, furthest := -1, 0.0
 	for i := min(1, len(arms)-1); i < len(arms); i++ {
+		from := arms[i].reference
+		if from == i && len(arms) > 1 {
+			continue
+		}
+
 		for _, m := range r.sharedMetrics(b) {
-			neitherDiffers := i > 0 && !arms[i].differs(arms[0], m.Key) && !b.arms[i].differs(b.arms[0], m.Key)
+			neitherDiffers := i > 0 && !arms[i].differs(arms[from], m.Key) && !b.arms[i].differs(b.arms[from], m.Key)
 			if b.Role == alternatives.Assumption && neitherDiffers {
 				continue
 			}
 
-			own, other := effectOn(m.Key, arms[i], arms[0]), effectOn(m.Key, b.arms[i], b.arms[0]).Estimate
+			own, other := effectOn(m.Key, arms[i], arms[from]), effectOn(m.Key, b.arms[i], b.arms[from]).Estimate
 			if moved := math.Abs(other.Median - own.Median); moved > furthest && own.MovesTo(other, b.Role) {
 				arm, metric, furthest = i, m, moved
 			}
@@ -192,9 +202,9 @@ func (r *Result) findScaleDependence() string {
 		}
 
 		if i, m := r.mostMoved(arms, b); i >= 0 {
-			ratio := func(arms []*Arm) string { return formatSingle(arms[i].Ratio(arms[0], m.Key).Median) }
-			size := fmt.Sprintf("with it divided by %.0f", b.plan.Scale)
-			if b.plan.Scale <= 1 {
+			ratio := func(arms []*Arm) string { return formatSingle(arms[i].Ratio(arms[arms[i].reference], m.Key).Median) }
+			size := fmt.Sprintf("with it divided by %.0f", b.arms[i].Scale)
+			if b.arms[i].Scale <= 1 {
 				size = "at full size"
 			}
 			return fmt.Sprintf("%s multiplied %s by %s with the server divided by %.0f, but by %s %s",
@@ -260,7 +270,7 @@ func (r *Result) dependenceOn(b *batch) (opening string, arm int, matters bool) 
 
 // describeBriefly gives the main figures of an alternative's first arm, and how another one differs from it.
 func (r *Result) describeBriefly(b *batch, a *Arm) string {
-	first := b.arms[0]
+	first := b.arms[a.reference]
 	var names, values, changes, clauses []string
 	for _, m := range r.sharedMetrics(b) {
 		names, values = append(names, m.Name), append(values, formatQuantity(first.Metrics[m.Key].Estimate, m.Unit))

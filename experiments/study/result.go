@@ -94,6 +94,7 @@ type Arm struct {
 	Inputs estimate.Inputs `json:"-"`
 
 	levels    []int // by factor
+	reference int   // the index of the arm that it is compared with; see Study.references
 	server    describe.Server
 	run       plan.Run
 	footprint bench.Footprint // of one point
@@ -108,6 +109,7 @@ type Arm struct {
 type Summary struct {
 	stats.Estimate
 	// Difference is this arm minus the first one, seed by seed, in the metric's unit.
+	// If the study varies settings besides ArmFactor, that is the first option with the same values.
 	Difference *stats.Estimate `json:"difference,omitempty"`
 	// Change is the change of the median from the first arm's, in percent. It is nil if the first arm measured 0.
 	Change *stats.Estimate `json:"change_percent,omitempty"`
@@ -122,6 +124,9 @@ func (r *Result) Arm(labels ...string) *Arm {
 	}
 	return nil
 }
+
+// referenceOf returns the arm that another is compared with, which may be that arm itself.
+func (r *Result) referenceOf(a *Arm) *Arm { return r.Arms[a.reference] }
 
 func (r *Result) labels(a *Arm) (labels []string) {
 	for _, f := range r.study.Factors {
@@ -206,7 +211,7 @@ func (r *Result) summarize() {
 func summarizeArms(arms []*Arm) (withheld map[string]string) {
 	var summaries []figures.Arm
 	for _, a := range arms {
-		summaries = append(summaries, a.summarize(arms[0]))
+		summaries = append(summaries, a.summarize(arms[a.reference]))
 	}
 
 	for _, kind := range furtherRuns() {
@@ -219,7 +224,7 @@ func summarizeArms(arms []*Arm) (withheld map[string]string) {
 
 	// Withheld figures leave the summaries, and so do the changes from them.
 	for _, a := range arms {
-		a.summarizeMetrics(arms[0])
+		a.summarizeMetrics(arms[a.reference])
 		a.findCliffs()
 	}
 	return figures.Withheld(summaries)
@@ -246,8 +251,7 @@ func (a *Arm) summarize(first *Arm) figures.Arm {
 
 func (a *Arm) summarizeMetrics(baseline *Arm) {
 	a.Metrics = map[string]Summary{}
-	points := slices.Concat(a.Points, a.source(layerUploads).Points) // only whole cycles may have had an upload
-	for _, p := range points {
+	for _, p := range a.Points {
 		for key := range p.Metrics {
 			if len(a.Samples(key)) > 0 {
 				a.Metrics[key] = Summary{}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -43,6 +45,7 @@ func (r *Result) serverFacts() (facts []Fact) {
 	add("page_cache", describePageCache, "disk.cache")
 	add("cores", func(a *Arm) string { return plural(a.server.Number("cores"), "core") }, "cores")
 	add("disk", describeDisk, diskKeys...)
+	add("storage", describeStorage, serviceKeys()...)
 	add("flush_time", describeFlushTime)
 	add("shards", describeShards, "lake.shards")
 	add("clients", describeClients, "clients")
@@ -54,6 +57,17 @@ func (r *Result) serverFacts() (facts []Fact) {
 
 var diskKeys = []string{"disk.profile", "disk.sync", "disk.mbps", "disk.iops", "disk.wal.sync", "disk.wal.mbps", "disk.wal.iops",
 	"disk.data.sync", "disk.data.mbps", "disk.data.iops"}
+
+// serviceKeys returns the settings of a storage service's disks, with that of their profile first.
+func serviceKeys() []string {
+	keys := []string{setting.ServiceProfileKey}
+	for _, s := range scenario.RoleSettings(setting.ServiceRoles()...) {
+		if strings.HasPrefix(s.Key, "disk.") && s.Key != keys[0] {
+			keys = append(keys, s.Key)
+		}
+	}
+	return keys
+}
 
 // DescribeServer says in one sentence what the study simulated.
 func (r *Result) DescribeServer() string { return describeFacts(r.Server) + "." }
@@ -232,18 +246,34 @@ func describePageCache(a *Arm) string {
 		return ""
 	case a.server.Has("lake.shards"):
 		return "no local file cache, because shared_buffers is given"
+	case a.server.HasStorageService():
+		return ""
 	}
 	return cmp.Or(describePages(a.server, "disk.cache", "page cache"), "memory for all data")
 }
 
 func describeDisk(a *Arm) string {
-	text := "disk " + a.server.Value("disk.profile")
-	if a.server.Value("disk.profile") == "measured" {
-		text = "a local SSD"
+	switch {
+	case a.server.HasStorageService():
+		return ""
+	case a.server.Value("disk.profile") == "measured":
+		return a.withDiskLimits("a local SSD", diskKeys[1:])
 	}
+	return a.withDiskLimits("disk "+a.server.Value("disk.profile"), diskKeys[1:])
+}
 
+func describeStorage(a *Arm) string {
+	if !a.server.HasStorageService() {
+		return ""
+	}
+	disks := strings.Replace(a.server.Value(setting.ServiceProfileKey), "nvme", "local SSDs", 1)
+	return a.withDiskLimits("storage nodes on "+disks, serviceKeys()[1:])
+}
+
+// withDiskLimits adds those of the keys that the arm sets to the description of a disk.
+func (a *Arm) withDiskLimits(text string, keys []string) string {
 	var limits []string
-	for _, key := range diskKeys[1:] {
+	for _, key := range keys {
 		if a.server.Sets(key) {
 			limits = append(limits, strings.TrimPrefix(key, "disk.")+"="+a.server.Value(key))
 		}

@@ -211,6 +211,12 @@ func (d *description) newResult(complete bool) *Result {
 	if d.Estimate {
 		r.Seeds, r.Estimate = 1, &Accuracy{Checks: append([]Check{}, own.checks...)}
 	}
+	references := d.references()
+	for _, b := range d.batches() {
+		for i := range min(len(b.arms), len(references)) { // the observed server is a batch of one arm
+			b.arms[i].reference = references[i]
+		}
+	}
 	for i, levels := range combinations(d.Factors) {
 		a := r.Arms[i]
 		a.levels, a.Settings, a.further = levels, map[string]string{}, map[alternatives.Role][]*Arm{}

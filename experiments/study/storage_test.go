@@ -106,7 +106,7 @@ func TestCopyOnWriteStudyStatesItsCostAndAssumption(t *testing.T) {
 	require.NoError(t, err)
 	r, err := Study{
 		Scenario: sc, Factors: []Factor{Vary("protection", "fpw", "copy-on-write")}, Seeds: 1, Crashes: NoCrashes,
-		Settings: Settings("keys=2000 warmup=0s duration=50ms cow.fs=btrfs cow.record=16KiB"),
+		Settings: Settings("keys=2000 warmup=0s duration=50ms checkpoint.time=25ms window=cycles cow.fs=btrfs cow.record=16KiB"),
 	}.Run(t.Context(), Options{})
 	require.NoError(t, err)
 

@@ -14,8 +14,8 @@ import (
 // leastChange is the smallest relative difference that a summary or a chart reports.
 const leastChange = 0.02
 
-// One seed gives no interval, so a difference must be beyond the usual noise. A tail latency has far more of it.
-const leastChangeOfOneSeed, leastTailChangeOfOneSeed = 0.1, 0.5
+// One seed gives no interval, so a difference must be beyond the usual noise. A tail latency has far more of it, and a maximum most.
+const leastChangeOfOneSeed, leastTailChangeOfOneSeed, leastMaximumFactorOfOneSeed = 0.1, 0.5, 4
 
 // writeSummary returns the answer: what changed, what limits each arm, what it risks,
 // and what weakens these statements.
@@ -32,14 +32,18 @@ func (r *Result) findings() []string {
 
 // reservations are the sentences without which the headline would mislead.
 func (r *Result) reservations() []string {
-	return withoutEmpty(r.preemptedTriggers(), r.stallSentences(), r.failoverNotes(), []string{r.ingestBacklog()}, r.withheldSentences(), r.idleFactors())
+	return withoutEmpty(r.preemptedTriggers(), r.stallSentences(), r.failoverNotes(), []string{r.unsustainableSpeed()}, r.withheldSentences(), r.idleFactors())
 }
 
 func (r *Result) caveats() []string {
 	validation, _ := r.validation(validated.All())
+	var withheld []string
+	if r.lacksDiskWritesByChoice() {
+		withheld = r.armWithheldSentences(diskFigure)
+	}
 	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), validation, r.extremeErrors(validated.All()),
 		r.uncompared(validated.All()), r.scaling(), r.cyclesSentence(), r.testedSizes()},
-		r.checkpointSentences(), []string{r.cliffSentence(latencyMetrics), r.wideIntervals(), r.prototypeAdvice()})
+		r.checkpointSentences(), withheld, []string{r.cliffSentence(latencyMetrics), r.wideIntervals(), r.prototypeAdvice()})
 }
 
 // withoutEmpty joins lists of sentences, and leaves out those that are "".
@@ -153,7 +157,11 @@ func (r *Result) withheldSentences() (sentences []string) {
 	if r.Withheld[Recovery] == figures.PartialCycle && len(r.study.Faults) == 0 { // a study of faults is not about the final power cut
 		sentences = append(sentences, "Recovery time is withheld, because "+figures.PartialCycle+".")
 	}
-	return append(sentences, r.armWithheldSentences()...)
+	sentences = append(sentences, r.armWithheldSentences(mainFigures...)...)
+	if !r.lacksDiskWritesByChoice() {
+		sentences = append(sentences, r.armWithheldSentences(diskFigure)...)
+	}
+	return sentences
 }
 
 func (r *Result) withholds(key string) bool {

@@ -112,7 +112,7 @@ func (r *Result) Table(title string, metrics ...Metric) compare.Table {
 			}
 			if s.Difference != nil {
 				difference := formatDifference(s, cellUnit)
-				if s.Difference.N == 1 && difference != "same" && !a.differs(r.Arms[0], m.Key) {
+				if s.Difference.N == 1 && difference != "same" && !a.differs(r.referenceOf(a), m.Key) {
 					difference = "~" + difference
 				}
 				cell += "\n" + cmp.Or(r.rangeOfChange(a, m.Key), difference)
@@ -211,7 +211,11 @@ func (r *Result) simulationNotes() []string {
 		legend = "Values are from one seed, so there are no confidence intervals."
 	}
 	if len(r.Arms) > 1 {
-		legend += " Below each is its change from the first arm; ~ marks one that may be noise."
+		reference := "the first arm"
+		if r.study.crossedOptions() >= 0 {
+			reference = r.nameReference()
+		}
+		legend += " Below each is its change from " + reference + "; ~ marks one that may be noise."
 	}
 	notes := []string{legend}
 	if r.has(Throughput) && !r.has(PageReadP50) {

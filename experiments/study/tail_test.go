@@ -24,7 +24,7 @@ func TestCheckpointBeginsWithABurst(t *testing.T) {
 	r := runOneSeed(t, "workload=tpcb keys=20000 clients=4 rate=200 checkpoint.time=3s warmup=2900ms duration=120ms fpw=off",
 		Vary("checkpoint.lag", "0s", "100ms"))
 
-	onSchedule, late := r.Arms[0].Metrics[DiskBytes].Median, r.Arms[1].Metrics[DiskBytes].Median
+	onSchedule, late := r.Arms[0].Points[0].Metrics[DiskBytes], r.Arms[1].Points[0].Metrics[DiskBytes]
 	assert.Greater(t, late, onSchedule)
 }
 
@@ -32,7 +32,7 @@ func TestOnlyTheNewStandbyZeroesSegments(t *testing.T) {
 	testtier.FullOnly(t)
 	written := func(setting string) float64 {
 		r, _ := runSmall(t, Study{Crashes: NoCrashes}, "streaming/tpcb", "wal.segment=16KiB wal.kept=0 "+setting)
-		return r.Arms[0].Metrics[DiskBytes].Median
+		return r.Arms[0].Points[0].Metrics[DiskBytes]
 	}
 
 	neither, standby, both := written(""), written("standby.init-zero=on"), written("wal.init-zero=on")

@@ -22,7 +22,9 @@ func findMetric(metrics []Metric, name string) (Metric, error) {
 		if name == m.Key || strings.EqualFold(name, m.Name) {
 			return m, nil
 		}
-		names = append(names, m.Name)
+		if !slices.Contains(names, m.Name) { // one name can have several units
+			names = append(names, m.Name)
+		}
 	}
 	return Metric{}, fmt.Errorf("the chart has no figures for the axis %q; available: %s", name, strings.Join(names, ", "))
 }
@@ -51,6 +53,10 @@ func (r *Result) axes() (axes []Metric, err error) {
 	}
 
 	for _, name := range r.study.Axes {
+		if m, err := findMetric(axisMetrics(), name); err == nil && !r.has(m.Key) && r.Arms[0].Withheld[m.Key] != "" {
+			return nil, fmt.Errorf("the chart has no figures for the axis %q, because %s", name, r.Arms[0].Withheld[m.Key])
+		}
+
 		m, err := findMetric(r.measured(append(axisMetrics(), r.ownMetrics()...)), name)
 		if err != nil {
 			return nil, err
@@ -58,6 +64,19 @@ func (r *Result) axes() (axes []Metric, err error) {
 		axes = append(axes, m)
 	}
 	return axes, nil
+}
+
+// askedMetrics returns the axes that the user has chosen, or nil if there are none or the study lacks one.
+func (r *Result) askedMetrics() []Metric {
+	if r.study.Axes == nil {
+		return nil
+	}
+	axes, _ := r.axes() // the command reports the error
+	return axes
+}
+
+func isThroughput(key string) bool {
+	return slices.ContainsFunc(throughputMetrics, func(m Metric) bool { return m.Key == key })
 }
 
 // TradeOffChart returns the chart that has a point for each arm, for render.ScatterSVG.
@@ -70,7 +89,11 @@ func (r *Result) TradeOffChart() (*report.Scatter, error) {
 	c := &report.Scatter{Title: fmt.Sprintf("%s: %s against %s", r.Scenario, axes[0].Name, axes[1].Name)}
 	for _, a := range r.Arms {
 		note := a.Verdict.Text + strings.Replace(cmp.Or(inFewerSeeds(axes[1].Key, a), inFewerSeeds(axes[0].Key, a)), " in", ";", 1)
-		c.Points = append(c.Points, report.ScatterPoint{Name: a.Name, Note: note, Level: a.riskLevel()})
+		point := report.ScatterPoint{Name: a.Name, Note: note, Level: a.riskLevel()}
+		if r.study.crossedOptions() >= 0 {
+			point.Curve = a.Settings[ArmFactor]
+		}
+		c.Points = append(c.Points, point)
 	}
 
 	for axis, m := range axes {
@@ -79,7 +102,7 @@ func (r *Result) TradeOffChart() (*report.Scatter, error) {
 			largest = max(largest, a.Metrics[m.Key].Median)
 		}
 		natural, unit := inNaturalUnit(stats.Estimate{Median: cmp.Or(largest, 1)}, m.Unit)
-		c.Axes[axis] = report.ScatterAxis{Name: m.Name, Unit: unit, HigherIsBetter: slices.ContainsFunc(throughputMetrics, func(t Metric) bool { return t.Key == m.Key })}
+		c.Axes[axis] = report.ScatterAxis{Name: m.Name, Unit: unit, HigherIsBetter: isThroughput(m.Key)}
 
 		for i, a := range r.Arms {
 			c.Points[i].At[axis] = r.plottedFigure(a, m.Key).Map(func(v float64) float64 { return v * natural.Median / cmp.Or(largest, 1) })
@@ -101,7 +124,7 @@ func (r *Result) plottedFigure(a *Arm, key string) stats.Estimate {
 		if found.Arm != a.Name || found.Metric != key {
 			continue
 		}
-		if first := r.Arms[0].Metrics[key].Median; a != r.Arms[0] {
+		if first := r.referenceOf(a).Metrics[key].Median; a != r.referenceOf(a) {
 			found.Low, found.High = first*(1+found.Low/100), first*(1+found.High/100)
 		}
 		e.Low, e.High = min(e.Low, found.Low), max(e.High, found.High)

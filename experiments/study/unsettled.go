@@ -39,11 +39,17 @@ func (a *Arm) withholdUnsettled() {
 		if p.Unsettled != "" {
 			a.withholdAll(p.Unsettled)
 		}
+		for _, b := range p.Unsteady {
+			a.withholdBacklog(p, b)
+		}
 		if p.HiddenRedo {
 			a.withhold("the design has a cycle of several checkpoints, and no control file on the writer shows where redo starts", Recovery)
 		}
 	}
 
+	if a.Scale > 1 && a.run.Scenario.Design().CycleBytes != nil {
+		a.withhold("storage must first catch up on a backlog, which scaling down shortens, but not in proportion (--duration measures at full size)", Recovery)
+	}
 	if a.outside() && a.isExtrapolated() {
 		a.withhold("the run covered only a part of a checkpoint cycle, and your design may act differently in the rest, "+
 			"also on throughput (without --fault, --set window=cycles simulates it)", append(figures.WALCarriers(), WALBytes, ImageBytes)...)
@@ -55,14 +61,25 @@ func (r *Result) mayMissEffects() bool {
 	return slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.outside() && a.isExtrapolated() })
 }
 
-// armWithheldSentences say which figures are withheld for some arms only, and why.
-func (r *Result) armWithheldSentences() (sentences []string) {
-	for _, figure := range []struct{ key, subject string }{
-		{Throughput, "All figures are"}, {WALBytes, "WAL volume is"}, {TxnP99, "Transaction p99 is"}, {Recovery, "Recovery time is"},
-		{layerUploads, "Disk and network bytes are"},
-	} {
+// withheldFigure is a figure that stands for a group of metrics, and the subject of the sentence that withholds them.
+type withheldFigure struct{ key, subject string }
+
+var (
+	mainFigures = []withheldFigure{{Throughput, "All figures are"}, {WALBytes, "WAL volume is"}, {TxnP99, "Transaction p99 is"}, {Recovery, "Recovery time is"}}
+	diskFigure  = withheldFigure{DiskBytes, "Disk writes are"}
+)
+
+// lacksDiskWritesByChoice reports whether no arm has disk writes, in a window that the user chose. Most short windows lack them, so that is no news.
+func (r *Result) lacksDiskWritesByChoice() bool {
+	return !slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Withheld[DiskBytes] == "" || !a.hasUsersWindow() })
+}
+
+// armWithheldSentences say which of the figures are withheld for some arms only, and why.
+func (r *Result) armWithheldSentences(groups ...withheldFigure) (sentences []string) {
+	for _, figure := range groups {
 		reason := func(a *Arm) string {
-			if r.withholds(figure.key) || figure.key != Throughput && a.Withheld[Throughput] != "" {
+			isExplained := figure.key != Throughput && a.Withheld[Throughput] != "" || figure.key == DiskBytes && a.Withheld[WALBytes] != ""
+			if r.withholds(figure.key) || isExplained {
 				return ""
 			}
 			return a.Withheld[figure.key]
@@ -74,7 +91,9 @@ func (r *Result) armWithheldSentences() (sentences []string) {
 			arms := r.armsWhere(func(a *Arm) bool { return reason(a) == reason(first) })
 			subject := figure.subject
 			if figure.key == Throughput && first.Withheld[WALBytes] == "" {
-				subject = "Throughput, latencies, and disk and network bytes are"
+				subject = "Throughput, latencies and disk writes are"
+			} else if figure.key == DiskBytes && first.Withheld[NetworkBytes] != "" {
+				subject = "Disk and network bytes are"
 			}
 			sentences = append(sentences, fmt.Sprintf("%s withheld%s, because %s.", subject, r.nameArms(arms), reason(first)))
 		}

@@ -77,7 +77,7 @@ func TestStudyWithoutEvidenceIsInconclusive(t *testing.T) {
 
 func TestOnlyComparedDesignsHaveErrors(t *testing.T) {
 	for designs, want := range map[string]string{"quorum mirrored": "", "local quorum mirrored": "Validation of local"} {
-		r := resultWithFigures(t, "", nil, Vary("design", strings.Fields(designs)...))
+		r := resultWithFigures(t, "", map[string][]float64{Checkpoints: {5, 5, 5}}, Vary("design", strings.Fields(designs)...))
 		r.summarize()
 
 		var html strings.Builder

@@ -147,6 +147,8 @@ type Events struct {
 	VersionStored func(timeline TimelineID, id page.ID, lsn wal.LSN, isDelta bool)
 	// Ingested reports what the change of one page has used of a shard's Config.IngestRate.
 	Ingested func(shard uint32, bytes int)
+	// ShardAttached reports that a pageserver has taken over a shard. progress may be called at any later time.
+	ShardAttached func(shard uint32, progress func() ShardProgress)
 	// ImageBuilt reports that pushdown has replaced a delta with an image.
 	ImageBuilt func(bytes int)
 	// LayerUploaded reports that an object of a layer file has been stored.
@@ -163,6 +165,13 @@ type Events struct {
 	LeaseGranted func(timeline TimelineID, holder uint64, lsn wal.LSN)
 	// CutoffChosen reports the GC cutoff that the controller is about to store.
 	CutoffChosen func(timeline TimelineID, cutoff wal.LSN)
+}
+
+// ShardProgress is how far a shard has got with the main timeline.
+type ShardProgress struct {
+	IngestedLSN, UploadedLSN wal.LSN
+	// DeltaBytes is the size of the layers above the newest image layer, with those in memory.
+	DeltaBytes int64
 }
 
 // SafekeeperState is the durable state of one safekeeper's copy of a timeline.

@@ -47,6 +47,19 @@ func (o *Observer) Segments() []Segment {
 	return all
 }
 
+// Backlog returns the WAL that the node's furthest behind segment has yet to apply, and the pages that the node has yet to write.
+func (o *Observer) Backlog() (walBytes int64, dirtyPages int) {
+	if o.n == nil || o.n.pages == nil {
+		return 0, 0
+	}
+	for _, s := range o.n.segments {
+		if s.due() { // WAL above the floor waits for the readers, and not for this node
+			walBytes = max(walBytes, int64(min(s.floor, s.scl)-s.chain[0].LSN()))
+		}
+	}
+	return walBytes, o.n.pages.Dirty()
+}
+
 // reportDeltas passes an entry's changes of a segment's pages to Config.VersionStored.
 func (n *node) reportDeltas(s *segment, e wire.Entry) {
 	if n.cfg.VersionStored == nil || s.logOnly {

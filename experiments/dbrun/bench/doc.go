@@ -39,7 +39,8 @@
 // The default window lasts a few seconds and starts just after a checkpoint. With window=cycles, the
 // warm-up and the window each continue until a cycle of the design ends: that is when the first checkpoint
 // begins after the writer's control file got a new start of redo. With window.settle, the window grows until
-// throughput and WAL volume repeat. Neither kind of plan can have faults.
+// throughput and WAL volume repeat, and with window.backlog until it covers whole cycles of each scenario.Backlog.
+// None of these plans can have faults.
 //
 // Like PostgreSQL's, the final recovery does not rewrite the WAL that it replays. trust-cache=off times
 // the more careful recovery that hunts and serve use.
@@ -61,8 +62,9 @@
 // # Disks
 //
 // Every design accepts the disk roles wal and data, as in disk.wal.sync. A design's own roles, such as
-// safekeeper, inherit from those two, so one description of the hardware serves all designs. What a role
-// leaves unset comes from disk.sync, disk.mbps and disk.iops, and then from disk.profile.
+// volume, inherit from those two. What a role leaves unset comes from disk.sync, disk.mbps and disk.iops,
+// and then from disk.profile. The roles of a storage service, such as safekeeper, inherit from
+// disk.storage.* instead, and each of their disks is a device of its own.
 //
 // A sync takes its latency plus its bytes divided by the throughput. IOPS are a rate limit, as on a cloud
 // volume. With disk.profile=fast, each request instead occupies the device for its share of a second.
@@ -110,5 +112,5 @@
 // starts ends a long or measured run with its error; a test run keeps restarting it for at
 // most a million events.
 //
-// Reading route: start.go; measure.go, measure_cycles.go, measure_settle.go, measure_dataset.go, measure_clients.go; soak_run.go; memory.go.
+// Reading route: start.go; measure.go, measure_cycles.go, measure_settle.go, measure_backlogs.go, measure_dataset.go, measure_clients.go; soak_run.go; memory.go.
 package bench

@@ -40,6 +40,7 @@ type meter struct {
 	waits    *dbrun.Sampler
 	cycles   cycleTracker
 	settle   settleTracker
+	backlogs backlogTracker
 	lag      lagTracker
 	copies   copyTimer
 	stalls   stallTimer
@@ -71,6 +72,10 @@ func Measure(x *dbrun.Run, opt Instruments) error {
 	}
 	if x.Window.Settle > 0 && len(x.Plan.Steps) > 0 {
 		return errors.New("scenario: window.settle cannot have faults, because the end of the window is not known in advance; set it to 0")
+	}
+
+	if x.Window.BacklogLimit > 0 && len(x.Plan.Steps) > 0 {
+		return errors.New("scenario: window.backlog cannot have faults, because the end of the window is not known in advance; set it to 0")
 	}
 
 	m := &meter{baseMode: baseMode{dbrun.BaseMode{Run: x}, opt}, interval: scenario.NewHistogram(), stopped: sim.TimeUp}
@@ -164,6 +169,7 @@ func (m *meter) WriterOpened(machine host.Machine, w dbrun.OpenedWriter) {
 		m.waits = dbrun.NewSampler(m.World, machine.Name(), m.Settings.Cores, 0)
 		m.sampleWaits()
 	}
+	m.backlogs.engine = cmp.Or(w.Engine, m.backlogs.engine)
 	switch {
 	case m.ended && !m.Recovered:
 		m.Recovered, m.Recovery = true, m.World.Now()-m.QuietAt
@@ -210,6 +216,7 @@ func (m *meter) openDatabase() bool {
 // ageTables runs the transactions of the warm-up. It gives up on a database that has stalled.
 func (m *meter) ageTables() bool {
 	const step, longestStall = 10 * time.Millisecond, 10 * time.Minute
+	m.beginSpan()
 	if m.Window.WarmupTransactions > 0 {
 		m.Revive()
 	}
@@ -228,17 +235,15 @@ func (m *meter) ageTables() bool {
 // Drive runs to the end of the window.
 func (m *meter) Drive() sim.Why {
 	x := m.Run
-	if !m.openDatabase() || !m.ageTables() {
+	if !m.openDatabase() || !m.ageTables() || !m.awaitSustainableSpeed() {
 		return m.stopped
 	}
 	m.start = x.World.Now() + m.Window.Warmup
 	x.QuietAt = m.start + m.Window.Duration
 	measure := func() bool { return m.measureWindow(m.measureDuration) }
-	if m.probe != nil && m.probe.CycleMark != "" {
-		x.QuietAt, measure = faults.Never, m.measureMarkedCycles
-	} else if m.Window.WholeCycles {
+	if m.Window.WholeCycles {
 		x.QuietAt, measure = faults.Never, m.measureCycles
-	} else if m.Window.Settle > 0 {
+	} else if m.Window.Settle > 0 || m.Window.BacklogLimit > 0 {
 		x.QuietAt, measure = faults.Never, func() bool { return m.measureWindow(m.measureSlices) }
 	}
 	x.Revive()
@@ -274,6 +279,7 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	before, busy, log := m.totals(), m.deviceTimes(), m.snapshotLog()
 	m.metrics.Active, m.began = true, true
 	m.sampleLag()
+	m.beginSpan()
 	m.endPart()
 	if !advance() {
 		return false
@@ -281,6 +287,7 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	m.timeStall()
 	m.metrics.Active, m.ended = false, true
 	m.countSince(before)
+	m.Unsteady = m.unsteadyBacklogs()
 	if writes := m.Recorder.Writes; writes != nil {
 		m.Writes = *writes
 	}

@@ -182,7 +182,7 @@ func (m *meter) measureCycles() bool {
 			return m.measureDuration()
 		}
 		m.WholeCycles, ok = m.awaitCycle(m.Window.Duration, m.measureStep)
-		for from := m.start; ok && m.stoppedAtCycleAfter(from) && m.needsLongerWindow(len(m.CheckpointStarts)); {
+		for from := m.start; ok && m.stoppedAtCycleAfter(from) && (m.needsLongerWindow(len(m.CheckpointStarts)) || m.awaitsBacklogs()); {
 			from = m.World.Now()
 			m.WholeCycles, ok = m.awaitCycle(0, m.measureStep)
 		}
@@ -206,28 +206,4 @@ func (m *meter) measureCycles() bool {
 	m.HiddenRedo = m.settle.period > 1 && m.cycles.announced
 	m.QuietAt += m.cycles.lastCycle / 2
 	return true
-}
-
-// measureMarkedCycles measures the cycles of Probe.CycleMark.
-func (m *meter) measureMarkedCycles() bool {
-	await := func(cycles uint64, advance func(to time.Duration) bool) bool {
-		for m.World.Marks()[m.probe.CycleMark] < cycles*m.probe.MarksPerCycle {
-			if m.cycles.transactions > m.Window.CycleLimit || m.World.Now() > m.start+longestCheckpointWait {
-				m.Unsettled = "the cycle is too long to measure"
-				return true
-			}
-			if !advance(m.World.Now() + m.Window.Duration/seriesSteps) {
-				return false
-			}
-		}
-		return true
-	}
-
-	if !await(1, m.runUntil) {
-		return false
-	}
-	m.start = m.World.Now()
-	ok := m.measureWindow(func() bool { return await(3, m.measureStep) })
-	m.QuietAt = m.World.Now()
-	return ok
 }

@@ -23,10 +23,6 @@ type Probe struct {
 	// and ends after so many more. The plan's duration is then only a time limit.
 	Skip, Transactions uint64
 	Sessions           int // with Transactions: how many of the clients run; 0: all
-	// CycleMark, if set, replaces the plan's window too: it opens when the servers have reached that
-	// mark MarksPerCycle times, and covers two more such cycles. The plan's window.limit bounds the whole run.
-	CycleMark     string
-	MarksPerCycle uint64
 	// Wrap, if set, decorates the writer's storage. commits returns the number of
 	// transactions since the window opened, and false outside the window.
 	Wrap func(m host.Machine, st engine.Storage, commits func() (uint64, bool)) engine.Storage

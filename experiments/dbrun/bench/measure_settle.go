@@ -39,7 +39,7 @@ func (m *meter) endPart() {
 	m.settle.parts = append(m.settle.parts, part)
 }
 
-// measureSlices measures a window without cycles: the plan's duration, and further tenths of it while the figures move.
+// measureSlices measures a window without cycles: the plan's duration, and further tenths of it while the figures or a backlog move.
 func (m *meter) measureSlices() bool {
 	const stepsPerPart = seriesSteps / 10
 	for step := time.Duration(1); m.measureStep(m.start + m.Window.Duration*step/seriesSteps); step++ {
@@ -47,7 +47,7 @@ func (m *meter) measureSlices() bool {
 			continue
 		}
 		m.endPart()
-		if step >= seriesSteps && !m.needsLongerWindow(len(m.settle.parts)-1) {
+		if step >= seriesSteps && !m.needsLongerWindow(len(m.settle.parts)-1) && !m.awaitsBacklogs() {
 			m.QuietAt = m.World.Now()
 			return true
 		}
@@ -63,7 +63,7 @@ func (m *meter) needsLongerWindow(length int) bool {
 		return false
 	}
 
-	s.period = shortestPeriod(s.parts)
+	s.period, m.Unsettled = shortestPeriod(s.parts), "" // a backlog may have extended the window beyond its limit
 	if m.Window.WholeCycles && m.missesCostlyInterval() {
 		s.period = 0
 	}

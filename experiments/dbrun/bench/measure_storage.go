@@ -61,6 +61,7 @@ func (s *meteredStorage) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 		s.pending[lsn] = m.World.Now()
 	}
 	m.cycles.walBytes += uint64(record.Len())
+	m.backlogs.walBytes += int64(record.Len())
 	s.latestLSN = max(s.latestLSN, lsn)
 	m.cycles.loggedAt = m.World.Now()
 	if m.metrics.Active {

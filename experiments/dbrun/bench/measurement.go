@@ -8,6 +8,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
 
@@ -85,6 +86,8 @@ type Measurement struct {
 	// Unsettled says why the figures are not long-run averages of the design, in words that read well after "because".
 	// Only window=cycles and window.settle can set it.
 	Unsettled string
+	// Unsteady has the backlogs that were not at about the same level at both ends of the window. They have no Bytes.
+	Unsteady []scenario.Backlog
 	// HiddenRedo is set if the figures repeat after several checkpoints, and it is not known where redo starts.
 	// Recovery is then that of an arbitrary point of the design's cycle.
 	HiddenRedo bool

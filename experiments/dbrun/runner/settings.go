@@ -123,6 +123,9 @@ func (s Scenario) InputWarnings(p faults.Plan) (warnings []string) {
 	if s.design.IneffectiveSettings != nil && !isChecked {
 		warnings = append(warnings, s.design.IneffectiveSettings(v)...)
 	}
+	if scenario.ReadWindow(v).Measure && setting.Index(s.design.Settings, setting.ServiceProfileKey) >= 0 {
+		warnings = append(warnings, setting.DisklessWarnings(p)...)
+	}
 	return warnings
 }
 

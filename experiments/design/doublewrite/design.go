@@ -36,9 +36,9 @@ func Except(bypasses func(*page.Page) bool) scenario.Design {
 
 func readRing(v *scenario.Values) doublewrite.Config {
 	pages := v.Config("doublewrite.pages", "pages per batch of the double-write buffer").
-		Draw("4", "1", "16").Measured("128").Runtime().Int(4, 1, 1024)
+		Draw("4", "1", "16").Measured("128").Runtime().Unscaled().Int(4, 1, 1024)
 	batches := v.Config("doublewrite.batches", "batches in the double-write ring; data files are synced when half are in use").
-		Sometimes("1", "2", "16").Measured("64").Runtime().Int(4, 1, 4096)
+		Sometimes("1", "2", "16").Measured("64").Runtime().ScaledTo(2).Int(4, 1, 4096)
 	return doublewrite.Config{BatchPages: int(pages), Batches: int(batches)}
 }
 

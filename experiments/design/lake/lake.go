@@ -1,6 +1,7 @@
 package lake
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -57,7 +58,7 @@ func Design() scenario.Design {
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
 		Faults: targets, Build: func(env *scenario.Env) (scenario.Topology, error) { return build(env, nil, 0) },
-		RealSystem: longFork, CanMissCommits: canMissCommits,
+		RealSystem: longFork, CanMissCommits: canMissCommits, CycleBytes: cycleBytes,
 		ModelledOn: map[string]string{"lake": "Neon"},
 		CellNotes: []scenario.CellNote{
 			{Guarantees: scenario.DurableAfterFailover, Text: "Neon can promote a replica, which is not modelled."},
@@ -87,7 +88,7 @@ func WithImagePolicy(newPolicy func(*scenario.Env) lake.ImagePolicy) scenario.De
 func WithIdleImagePolicy(newPolicy func(*scenario.Env) lake.ImagePolicy) scenario.Design {
 	return withPolicy(newPolicy, func(v *scenario.Values) time.Duration {
 		return v.Config("lake.idle-check", "how often a pageserver asks its image policy about idle pages").
-			Runtime().Measured("100ms").Duration(10*time.Millisecond, time.Microsecond, day)
+			Runtime().ScaledTo(int64(time.Microsecond)).Measured("100ms").Duration(10*time.Millisecond, time.Microsecond, day)
 	})
 }
 
@@ -106,6 +107,8 @@ type deployment struct {
 	env    *scenario.Env
 	check  *checker // nil outside checked runs
 	prober *prober  // nil outside measured runs, and with lake.probe=0
+
+	committed wal.LSN // of the main timeline
 }
 
 func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duration) (scenario.Topology, error) {
@@ -116,6 +119,9 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	}
 	if env.NewPolicies != nil {
 		d.cfg.NewPolicies = d.newPolicies
+	}
+	if env.Mode == scenario.Measured { // the engine's default has a lower limit, which would not scale
+		d.cfg.LayerMemory = cmp.Or(d.cfg.LayerMemory, 4*int64(d.cfg.FlushDistance))
 	}
 	useRealDefaults(&d.cfg, env)
 	timing.FitObjectTimeout(env, &d.cfg.Objects)
@@ -135,7 +141,7 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	quorum := d.cfg.Quorum
 	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
 	t.DescribeMessage = (&describer{&d.cfg, map[pendingCall]lake.Call{}}).describe
-	t.Endpoints.Branches = d.newServedBranches
+	t.Endpoints.Branches, t.Backlogs = d.newServedBranches, d.backlogs()
 	t.WAL, t.FaultExits = scenario.SyncedOn(quorum.Size, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
 	t.Guarantees = scenario.StandardGuarantees
 	if quorum.Size > 1 {
@@ -242,7 +248,8 @@ func (d *deployment) bootWriter(m host.Machine) {
 
 	cfg := d.cfg
 	cfg.Events.Committed = func(id lake.TimelineID, term uint64, from wal.LSN, records []byte) {
-		d.env.Recorder.Durable(from + wal.LSN(len(records)))
+		d.committed = from + wal.LSN(len(records))
+		d.env.Recorder.Durable(d.committed)
 		if d.check != nil {
 			d.check.committed(id, term, from, records)
 		}

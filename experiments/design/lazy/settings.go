@@ -23,25 +23,25 @@ func readSettings(v *scenario.Values) settings {
 	key := func(name, help string) scenario.Field { return v.Config("lazy."+name, help).Runtime() }
 	s := settings{
 		objects: objects.Config{Server: storeName, Disk: storeDisk,
-			Tries: int(key("s3-tries", "attempts of an object request before the volume sees an error").Draw("1", "3").Int(3, 1, 100))},
+			Tries: int(key("s3-tries", "attempts of an object request before the volume sees an error").Draw("1", "3").Unscaled().Int(3, 1, 100))},
 		volume: lazy.Config{
 			ChunkSize: key("chunk", "unit in which a snapshot is stored and fetched").
-				Draw("16KiB", "8KiB", "12KiB", "64KiB").Measured("512KiB").Bytes(16<<10, 4<<10, objects.MaxObject),
-			Fetchers: int(key("fetchers", "concurrent fetches on demand").Draw("5", "1").Int(5, 1, 1024)),
+				Draw("16KiB", "8KiB", "12KiB", "64KiB").Measured("512KiB").Unscaled().Bytes(16<<10, 4<<10, objects.MaxObject),
+			Fetchers: int(key("fetchers", "concurrent fetches on demand").Draw("5", "1").Unscaled().Int(5, 1, 1024)),
 			FillRate: key("fill-rate", "bytes per second of the background fill; 0: none").
-				Draw("64KiB", "0", "4MiB").Measured("1MiB").Bytes(64<<10, 0, 1<<30),
+				Draw("64KiB", "0", "4MiB").Measured("1MiB").Unscaled().Bytes(64<<10, 0, 1<<30),
 			CommitInterval: key("map-interval", "time until fetched chunks are recorded in the chunk map").
-				Draw("20ms", "2ms", "5s").Measured("5s").Duration(20*time.Millisecond, time.Millisecond, time.Hour),
+				Draw("20ms", "2ms", "5s").Measured("5s").Unscaled().Duration(20*time.Millisecond, time.Millisecond, time.Hour),
 		},
 		warmup: key("warmup", "how the restored volume is warmed up").
 			Draw("none", "working-set", "tables", "indexes", "device", "provisioned", "fast-restore").
 			Choice("none", "none", "tables", "indexes", "device", "working-set", "provisioned", "fast-restore"),
-		restorePercent:     uint64(key("restores", "percentage of later boots that snapshot and restore again").Draw("50", "20", "90").Int(50, 0, 100)),
-		stopped:            key("stopped", "time for which the volume loads before the database starts").Sometimes("20ms").Duration(0, 0, 5*time.Minute),
-		instanceIOPS:       key("instance-iops", "the instance's IOPS limit, if below the disk's; 0: none").Sometimes("20000").Int(0, 0, 1e7),
-		instanceThroughput: key("instance-throughput", "the instance's limit in bytes per second, if below the disk's; 0: none").Sometimes("100MiB").Bytes(0, 0, 1<<36),
+		restorePercent:     uint64(key("restores", "percentage of later boots that snapshot and restore again").Draw("50", "20", "90").Unscaled().Int(50, 0, 100)),
+		stopped:            key("stopped", "time for which the volume loads before the database starts").Sometimes("20ms").Unscaled().Duration(0, 0, 5*time.Minute),
+		instanceIOPS:       key("instance-iops", "the instance's IOPS limit, if below the disk's; 0: none").Sometimes("20000").Unscaled().Int(0, 0, 1e7),
+		instanceThroughput: key("instance-throughput", "the instance's limit in bytes per second, if below the disk's; 0: none").Sometimes("100MiB").Unscaled().Bytes(0, 0, 1<<36),
 	}
-	rate := key("init-rate", "bytes per second of lazy.warmup=provisioned").Sometimes("1MiB").Bytes(100<<20, 1<<20, 1<<30)
+	rate := key("init-rate", "bytes per second of lazy.warmup=provisioned").Sometimes("1MiB").Unscaled().Bytes(100<<20, 1<<20, 1<<30)
 	if s.warmup == "provisioned" {
 		s.volume.FillRate = rate
 	}

@@ -71,7 +71,7 @@ const degradeKey = "mirrored.degrade"
 
 func readDegrade(v *scenario.Values) time.Duration {
 	return v.Config(degradeKey, "how long commits wait for a silent zone before they continue in the writer's zone alone").
-		NetworkTimeout().Draw("20ms", "50ms", "200ms").Measured("1s").Runtime().Duration(200*time.Millisecond, time.Millisecond, 24*time.Hour)
+		NetworkTimeout().Draw("20ms", "50ms", "200ms").Measured("1s").Runtime().Unscaled().Duration(200*time.Millisecond, time.Millisecond, 24*time.Hour)
 }
 
 // Design returns the design.
@@ -81,7 +81,8 @@ func Design() scenario.Design {
 		Checks: []scenario.Check{zonesCheck, ha.LeaseCheck},
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.LocalSettings(), scenario.Common("cores.storage"),
-			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readDegrade), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
+			scenario.RoleSettings(volumeDisk), scenario.Common("cpu.storage.speed"), scenario.Declare(readVolumeSizes),
+			scenario.Declare(readDegrade), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
 		ReadSettings: func(v *scenario.Values) any { return ha.ReadConfig(v) },
 		Faults:       targets, Build: build,
 		Facts:      facts,
@@ -153,6 +154,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		const delays = faults.SlowDisk | faults.LateSyncs | faults.SlowLink // commits wait for a mirror that answers within cfg.Degrade
 		t.Availability = faults.Availability{{Servers: zoneB.servers(), Of: faults.AnyImpairment &^ delays, AtOnce: 3, Repair: cfg.Degrade}}
 	}
+	t.SendsPages = true
 	diskcheck.Add(env, &t)
 	return t, nil
 }
@@ -204,8 +206,11 @@ func volumeSizes(env *scenario.Env) volume.Config {
 		return volume.Config{Cache: 64 << 20, Dirty: 16 << 20}
 	}
 	if env.Mode&scenario.Measured != 0 {
-		cache := cmp.Or(int64(env.Settings.Disk.CachePages)*page.Size, math.MaxInt32)
-		return volume.Config{Cache: int(min(cache, math.MaxInt32)), Dirty: int(min(cache, 64<<20))}
+		const roundsPerAge = 6 // vm.dirty_expire_centisecs / vm.dirty_writeback_centisecs
+		cfg := readVolumeSizes(env.Values)
+		cfg.Cache = int(min(cmp.Or(int64(env.Settings.Disk.CachePages)*page.Size, math.MaxInt32), math.MaxInt32))
+		cfg.Dirty, cfg.Writeback = min(cfg.Dirty, cfg.Cache), env.Settings.Disk.WritebackAge/roundsPerAge
+		return cfg
 	}
 	size := func(what string, values ...int) int {
 		r := host.NewRand(host.RandKey(env.Plan.Seed, volumeName, 0, what, 0))
@@ -217,6 +222,16 @@ func volumeSizes(env *scenario.Env) volume.Config {
 		Cache:     size("cache", 16<<10, 256<<10),
 		Dirty:     size("dirty", 64<<10, 1<<20),
 		Writeback: time.Duration(size("writeback", 1, 20, 5000)) * time.Millisecond,
+	}
+}
+
+func readVolumeSizes(v *scenario.Values) volume.Config {
+	size := func(key, help string, def int64) int {
+		return int(v.Config(key, help).In(scenario.Measured).Runtime().ScaledTo(1<<20).Bytes(def, 64<<10, 1<<30))
+	}
+	return volume.Config{
+		Dirty:   size("mirrored.dirty", "dirty data in the writer's page cache at which a write waits for the volume", 64<<20),
+		Journal: size("mirrored.journal", "changes after which a volume server syncs its files and begins a new journal", 16<<20),
 	}
 }
 

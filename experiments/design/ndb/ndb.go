@@ -33,7 +33,7 @@ func Design() scenario.Design {
 		},
 		Offers: scenario.Keys | scenario.Tables | scenario.OwnEngine | scenario.EpochCommits,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.Common("cores.storage"),
-			scenario.RoleSettings("storage", redoDisk, tablespaceDisk)),
+			scenario.RoleSettings(redoDisk, tablespaceDisk), scenario.Common("cpu.storage.speed")),
 		Faults: targets, Build: build,
 		Variants:   [][]faults.KV{{{Key: "ndb.replicas", Value: "1"}}},
 		ModelledOn: map[string]string{"ndb": "MySQL NDB Cluster", "ndb ndb.replicas=1": "MySQL NDB Cluster"},

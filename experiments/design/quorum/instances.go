@@ -34,7 +34,7 @@ func instanceNames(count int) (names []string) {
 // readInstanceCount includes those of the first three instances that the order names, whatever count a hunt has drawn.
 func readInstanceCount(v *scenario.Values) int {
 	count := int(v.Config("cluster.instances", "database instances db, db2, db3 and so on: a writer and its replicas").
-		Runtime().Int(targetedInstances, 1, maxInstances))
+		Runtime().Unscaled().Int(targetedInstances, 1, maxInstances))
 
 	for _, name := range splitOrder(readOrder(v)) {
 		count = max(count, 1+slices.Index(instanceNames(targetedInstances), name))

@@ -70,10 +70,11 @@ type volume struct {
 	service        *service         // nil: latency is not checked
 	protocol       *protocolChecker // nil outside checked runs
 	isSingleWriter bool
-	writer         *quorum.Writer    // of the single writer's current boot
-	settling       bool              // the check "quiet" is waiting, so no segment is moved
-	inspected      bool              // the final audit of all copies has begun
-	copies         *checkers.Verdict // its result
+	writer         *quorum.Writer            // of the single writer's current boot
+	settling       bool                      // the check "quiet" is waiting, so no segment is moved
+	inspected      bool                      // the final audit of all copies has begun
+	copies         *checkers.Verdict         // its result
+	observers      map[string]*node.Observer // of each storage node's latest boot
 }
 
 // newVolume puts the checks into the volume's configuration, so that they
@@ -81,7 +82,7 @@ type volume struct {
 func newVolume(env *scenario.Env, s *settings) *volume {
 	fitTimeouts(env, &s.quorum)
 	v := scenario.Shared[volume](env)
-	*v = volume{env: env, settings: s, service: newService(env, s), protocol: newProtocolChecker(env, s)}
+	*v = volume{env: env, settings: s, service: newService(env, s), protocol: newProtocolChecker(env, s), observers: map[string]*node.Observer{}}
 
 	s.quorum.Observe, s.quorum.Node.Observe, s.quorum.Node.NewPolicies = v.observeWriter, v.observeNode, env.NewPolicies
 	if v.service != nil {
@@ -106,6 +107,8 @@ func (v *volume) observeWriter(m host.Machine, w *quorum.Writer, cfg *quorum.Con
 }
 
 func (v *volume) observeNode(m host.Machine, cfg *node.Config) host.Machine {
+	cfg.Observer = new(node.Observer)
+	v.observers[m.Name()] = cfg.Observer
 	return v.protocol.watchNode(v.service.node(m), cfg)
 }
 
@@ -166,7 +169,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
-	t.DescribeMessage = v.describeMessage
+	t.DescribeMessage, t.Backlogs = v.describeMessage, v.backlogs()
 	t.Guarantees = scenario.StandardGuarantees
 	if quorums.survivesLostDisk() {
 		t.Guarantees |= scenario.DurableAfterDiskLoss

@@ -33,7 +33,7 @@ var storageMonitors = []string{"repair", "repair2"}
 // The default outlasts the outages of a short plan, which thus show their stall.
 func readRebuild(v *scenario.Values) time.Duration {
 	return v.Config(rebuildKey, "silence after which a storage monitor restores a lost write quorum, or replaces segments without a writer; 0: no monitor").
-		NetworkTimeout().Runtime().Measured("10s").Duration(time.Second, 0, 24*time.Hour)
+		NetworkTimeout().Runtime().Measured("10s").Unscaled().Duration(time.Second, 0, 24*time.Hour)
 }
 
 // checkRebuild refuses the storage monitor under serve.

@@ -64,7 +64,6 @@ func (c *protocolChecker) watchNode(m host.Machine, cfg *node.Config) host.Machi
 
 	c.lookUpNodes(m)
 	n := c.nodes[slices.Index(cfg.Nodes, m.Name())]
-	cfg.Observer = new(node.Observer)
 	if pages := c.env.Recorder.Narrative.Pages(); pages.IsDetailed() {
 		cfg.VersionStored = pages.Stored
 	}

@@ -36,7 +36,7 @@ func design(withReplica bool) scenario.Design {
 		Name: "remote", About: "a diskless writer with one log server and one page server",
 		Offers: scenario.ComputeFeatures, ModelledOn: map[string]string{"remote": scenario.OwnVariant},
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
-			scenario.RoleSettings("storage", logName)),
+			scenario.RoleSettings(logName), scenario.Common("cpu.storage.speed")),
 		ReadSettings: func(v *scenario.Values) any { return readSettings(v) },
 		Faults:       func(uses scenario.Features) scenario.Faults { return targets(uses, withReplica) },
 		Build:        func(env *scenario.Env) (scenario.Topology, error) { return build(env, withReplica), nil },
@@ -47,12 +47,12 @@ func design(withReplica bool) scenario.Design {
 func readSettings(v *scenario.Values) remote.Config {
 	size := func(key, help string) scenario.Field { return v.Config(key, help).Measured("16MiB").Runtime() }
 	return remote.Config{
-		Unacknowledged: int(size("remote.unacknowledged", "WAL that may await the log server's acknowledgement").Draw("4KiB", "64KiB", "1MiB").Bytes(64<<10, 1<<10, 1<<30)),
-		Batch:          int(v.Config("remote.batch", "WAL gathered for one message while no commit waits for it").Measured("8KiB").Sometimes("8KiB").Runtime().Bytes(0, 0, 1<<20)),
-		StreamWindow:   uint64(size("remote.window", "WAL in flight to each reader of the log").Draw("4KiB", "64KiB").Bytes(64<<10, 1<<10, 1<<30)),
-		Buffer:         int(size("remote.buffer", "durable WAL that the log server keeps in memory; it reads older WAL from disk").Sometimes("2KiB").Bytes(16<<20, 1<<10, 1<<30)),
-		History:        uint64(size("remote.history", "WAL distance for which old page versions stay readable").Draw("16KiB", "64KiB", "1MiB").Bytes(64<<10, 0, 1<<40)),
-		Retry:          v.Config("remote.retry", "pause before reconnecting").Runtime().Duration(2*time.Millisecond, time.Microsecond, time.Second),
+		Unacknowledged: int(size("remote.unacknowledged", "WAL that may await the log server's acknowledgement").Draw("4KiB", "64KiB", "1MiB").Unscaled().Bytes(64<<10, 1<<10, 1<<30)),
+		Batch:          int(v.Config("remote.batch", "WAL gathered for one message while no commit waits for it").Measured("8KiB").Sometimes("8KiB").Runtime().Unscaled().Bytes(0, 0, 1<<20)),
+		StreamWindow:   uint64(size("remote.window", "WAL in flight to each reader of the log").Draw("4KiB", "64KiB").Unscaled().Bytes(64<<10, 1<<10, 1<<30)),
+		Buffer:         int(size("remote.buffer", "durable WAL that the log server keeps in memory; it reads older WAL from disk").Sometimes("2KiB").Unscaled().Bytes(16<<20, 1<<10, 1<<30)),
+		History:        uint64(size("remote.history", "WAL distance for which old page versions stay readable").Draw("16KiB", "64KiB", "1MiB").Unscaled().Bytes(64<<10, 0, 1<<40)),
+		Retry:          v.Config("remote.retry", "pause before reconnecting").Runtime().Unscaled().Duration(2*time.Millisecond, time.Microsecond, time.Second),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/page"
 	"tornpage/engine/standby"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
@@ -30,14 +31,14 @@ func readSecondServer(v *scenario.Values) secondServer {
 	return secondServer{
 		protection: field("standby.protection", "protection of the standby's own pages; images depend on the writer alone").
 			Choice(sameProtection, sameProtection, protection.DoubleWrite, protection.AtomicWrite, protection.CopyOnWrite, protection.None),
-		sector: int(field("disk.standby.sector", "disk.sector of the standby; 0: the same").Bytes(0, 0, 64<<10)),
+		sector: int(field("disk.standby.sector", "disk.sector of the standby; 0: the same").Unscaled().Bytes(0, 0, 64<<10)),
 		cachePages: int(field("disk.standby.cache", "disk.cache for the standby's data files; 0: the same").
-			Sometimes("16").Int(0, 0, 1<<30)),
+			Sometimes("16").ScaledCache(page.Size, 0).Int(0, 0, 1<<30)),
 		readLatency: field("disk.standby.read", "latency of a read from the standby's disks, before transfer time; 0: as in disk.profile").
-			Duration(0, 0, 10*time.Second),
+			Unscaled().Duration(0, 0, 10*time.Second),
 		poolPages: int(field("standby.pool.pages",
 			"buffer pool of the standby's replay; 0: pool.pages in a benchmark run, else redo.pages").
-			Sometimes("3", "64").Int(0, 0, 1<<27)),
+			Sometimes("3", "64").ScaledCache(page.Size, 0).Int(0, 0, 1<<27)),
 		zeroSegments: field("standby.init-zero", "the standby fills each new WAL segment with zeros, as a new one does that has none to recycle").
 			In(scenario.Measured).Bool(false),
 		promote: field("standby.promote", "always promote the standby when the writer fails, also an asynchronous one; off: only a synchronous one, in some seeds, when the writer restarts; on in a study with faults").

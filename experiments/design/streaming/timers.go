@@ -18,7 +18,7 @@ const never = 1000 * time.Hour
 // readTimers reads the timers of the replication connection. Studies and serve have PostgreSQL's defaults.
 func readTimers(v *scenario.Values, c *standby.Config) {
 	read := func(key, help, postgres string, inTests time.Duration) time.Duration {
-		return cmp.Or(v.Config(key, help+"; 0: no limit").Measured(postgres).Runtime().Duration(inTests, 0, never), never)
+		return cmp.Or(v.Config(key, help+"; 0: no limit").Measured(postgres).Runtime().Unscaled().Duration(inTests, 0, never), never)
 	}
 
 	c.Heartbeat = read(statusKey, "longest time between two reports of the standby", "10s", 50*time.Millisecond)

@@ -149,11 +149,11 @@ func ReadSchedule(v *Values) (s sim.Schedule) {
 	names := []string{policies[0].String(), policies[1].String(), policies[2].String()}
 	name := v.Config("sched", "scheduling policy: random, by priorities (PCT) or in arrival order").Runtime().Choice(names[0], names...)
 	s.Policy = policies[slices.Index(names, name)]
-	s.Changes = int(v.Config("sched.changes", "priority changes under PCT").Int(3, 0, 64))
-	s.Horizon = uint64(v.Config("sched.horizon", "events over which the priority changes are spread").Int(20_000, 1, 1<<62))
-	s.Stall = v.Config("sched.stall", "longest time for which a task is descheduled at places that the seed selects; 0: never").Sometimes("500us").Duration(0, 0, time.Second)
-	s.LongStall = v.Config("sched.long-stall", "length of up to six of the stalls of sched.stall, which then outlast many transactions; 0: none").Duration(0, 0, time.Second)
-	s.Until = uint64(v.Config("sched.until", "event after which tasks run in arrival order; 0: never").Int(0, 0, 1<<62))
+	s.Changes = int(v.Config("sched.changes", "priority changes under PCT").Unscaled().Int(3, 0, 64))
+	s.Horizon = uint64(v.Config("sched.horizon", "events over which the priority changes are spread").Unscaled().Int(20_000, 1, 1<<62))
+	s.Stall = v.Config("sched.stall", "longest time for which a task is descheduled at places that the seed selects; 0: never").Sometimes("500us").Unscaled().Duration(0, 0, time.Second)
+	s.LongStall = v.Config("sched.long-stall", "length of up to six of the stalls of sched.stall, which then outlast many transactions; 0: none").Unscaled().Duration(0, 0, time.Second)
+	s.Until = uint64(v.Config("sched.until", "event after which tasks run in arrival order; 0: never").Unscaled().Int(0, 0, 1<<62))
 	return s
 }
 

@@ -12,7 +12,7 @@ import (
 // ReadCores returns the writer's cores, rounded up, and the thousandths of a core that the rounding added.
 func ReadCores(v *Values) (cores int, reserved int64) {
 	thousandths := v.Config("cores", "cores of each writer and replica, such as 2 or 1.5").Sometimes("1", "4").Runtime().
-		Thousandths(2*sim.WholeCore, sim.WholeCore/10, 64*sim.WholeCore)
+		Unscaled().Thousandths(2*sim.WholeCore, sim.WholeCore/10, 64*sim.WholeCore)
 	whole := (thousandths + sim.WholeCore - 1) / sim.WholeCore
 	return int(whole), whole*sim.WholeCore - thousandths
 }
@@ -28,7 +28,7 @@ func sessionsPerCore(v *Values) int {
 // They exist in measured runs only.
 func (h *Hardware) readStatementCost(v *Values) {
 	cpuTime := func(key, help string, def, most time.Duration) int64 {
-		return int64(v.Config(key, help).In(Measured).Runtime().Duration(def, 0, most))
+		return int64(v.Config(key, help).In(Measured).Runtime().Unscaled().Duration(def, 0, most))
 	}
 	prepared := cpuTime("cpu.statement", "CPU time of a prepared statement, besides its row, page and WAL work; 0: calibrated, and higher while sessions queue for a core",
 		0, time.Second)

@@ -28,11 +28,12 @@ type Hardware struct {
 	transfer   time.Duration           // the same, but 0 in measured runs
 	disks      map[string][]diskLimits // by role; later ones override earlier ones
 	speeds     map[string]int64        // by role, as sim.Machine.Speed
+	service    serviceHardware
 }
 
 // ReadHardware reads the cost model and the network settings.
 func ReadHardware(v *Values) (h Hardware) {
-	h.StorageCores = int(Optional(v.Config("cores.storage", "cores of each storage server; 0: the same as cores")).Sometimes("1", "8").Measured("4").Runtime().Int(0, 0, 64))
+	h.StorageCores = int(Optional(v.Config("cores.storage", "cores of each storage server; 0: the same as cores")).Sometimes("1", "8").Measured("4").Runtime().Unscaled().Int(0, 0, 64))
 	if v.Config("costs", "CPU cost model: nominal, or calibrated to PostgreSQL 15 on one core").Sometimes("calibrated").Measured("calibrated").Runtime().
 		Choice("nominal", "nominal", "calibrated") == "calibrated" {
 		h.Costs, h.Timeshare = costs.Costs(sessionsPerCore(v.undeclared())), true
@@ -64,12 +65,12 @@ func (h *Hardware) readNetwork(v *Values) {
 		h.latency = max(h.latency, median)
 		return sim.Latency(median)
 	}
-	h.Net.Zone = latency(v.Config("net.zone", "median one-way latency within a zone").Sometimes("10us", "300us").Runtime().Duration(60*time.Microsecond, time.Microsecond, longest))
-	h.Net.Cross = latency(v.Config("net.cross", "median one-way latency between zones").Sometimes("100us", "1ms").Runtime().Duration(500*time.Microsecond, time.Microsecond, longest))
+	h.Net.Zone = latency(v.Config("net.zone", "median one-way latency within a zone").Sometimes("10us", "300us").Runtime().Unscaled().Duration(60*time.Microsecond, time.Microsecond, longest))
+	h.Net.Cross = latency(v.Config("net.cross", "median one-way latency between zones").Sometimes("100us", "1ms").Runtime().Unscaled().Duration(500*time.Microsecond, time.Microsecond, longest))
 	if h.latency > 40*time.Millisecond { // a dial could take longer than the default allows
 		h.Net.BreakAfter = 10 * h.latency
 	}
-	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Sometimes("1000").Runtime().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
+	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Sometimes("1000").Runtime().Unscaled().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
 	net.scaleRates(&h.Net.Bandwidth)
 	h.megabit = 125_000 * time.Second / time.Duration(max(1, h.Net.Bandwidth))
 	if !v.measured { // a study of bandwidth must not also vary the delays of hedged reads and gossip
@@ -114,7 +115,7 @@ type costPercent int64
 const unscaled costPercent = 100
 
 func readCost(v *Values, group, what string) costPercent {
-	return costPercent(v.Config("cost."+group, what+", in percent of the cost model").Runtime().Int(int64(unscaled), 10, 1000))
+	return costPercent(v.Config("cost."+group, what+", in percent of the cost model").Runtime().Unscaled().Int(int64(unscaled), 10, 1000))
 }
 
 func (c costPercent) scaleTimes(tables ...[]int64) {
@@ -139,30 +140,37 @@ const TornWritesKey = "kill.torn-writes"
 func ReadDisk(v *Values) simdisk.Config {
 	c := simdisk.Config{
 		Sector: int(v.Config("disk.sector", "bytes of a write that a power failure cannot split, in the device, the file system or the page cache").
-			Draw("512", "4096").Measured("4096").Runtime().Bytes(512, 512, 64<<10)),
-		Size:       v.Config("disk.size", "disk capacity; 0: unlimited").Sometimes("1GiB").Bytes(0, 0, 1<<50),
-		CachePages: int(v.Config("disk.cache", "operating system page cache of each disk, in pages; 0: unlimited").Sometimes("32").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
-		Profile:    costs.Profile(),
+			Draw("512", "4096").Measured("4096").Runtime().Unscaled().Bytes(512, 512, 64<<10)),
+		Size:       v.Config("disk.size", "disk capacity; 0: unlimited").Sometimes("1GiB").Unscaled().Bytes(0, 0, 1<<50),
+		CachePages: int(v.Config("disk.cache", "operating system page cache of each disk, in pages; 0: unlimited").Sometimes("32").Draw("0", "32").Runtime().ScaledCache(simdisk.PageSize, 0).Int(0, 0, 1<<30)),
 		WholePages: v.measured,
 	}
-	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Sometimes("32KiB").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
+	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Sometimes("32KiB").Runtime().Unscaled().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
 	c.KillTearsWrites = v.Config(TornWritesKey, "a kill can end a buffered write at a 4 KiB boundary, as on Linux, whatever disk.sector is").
 		Runtime().Bool(true)
 	readBlockLayer(v, &c)
 	rot := v.Config("disk.rot", "where a rot fault strikes; disk: any sectors; file: sectors of one file; last-write: those that one file wrote last").
 		Runtime().Choice("disk", "disk", "file", "last-write")
 	c.RotOneFile, c.RotLastWrite = rot == "file", rot == "last-write"
-	name := v.Config("disk.profile", "disk latency and throughput; measured is the disk of the calibration").
-		Draw("fast", "nvme", "gp3").Measured(c.Profile.Name).Runtime().Choice("fast", append(simdisk.Profiles(), c.Profile.Name)...)
-	if profile, err := simdisk.ProfileByName(name); err == nil {
-		c.Profile = profile
-	}
-	p, cost := &c.Profile, readDiskCost(v)
-	cost.scaleTimes(p.Read[:], p.Write[:], p.Near[:], p.Barrier[:])
-	cost.scaleRates(&p.ReadIOPS, &p.WriteIOPS, &p.ReadBytes, &p.WriteBytes)
-	readDiskLimits(v, "disk", "each disk", "disk.profile", false).apply(p)
+	c.Profile = readProfile(v.Config("disk.profile", "disk latency and throughput; measured is the disk of the calibration").
+		Draw("fast", "nvme", "gp3").Measured(costs.Profile().Name), "fast", readDiskCost(v.undeclared()))
+	readDiskCost(v)
+	readDiskLimits(v, "disk", "each disk", "disk.profile", false).apply(&c.Profile)
 	readSyncTail(v)
 	return c
+}
+
+// readProfile reads the name of a kind of disk, and applies cost.disk to it.
+func readProfile(f Field, def string, cost costPercent) simdisk.Profile {
+	p := costs.Profile()
+	name := f.Runtime().Choice(def, append(simdisk.Profiles(), p.Name)...)
+	if named, err := simdisk.ProfileByName(name); err == nil {
+		p = named
+	}
+
+	cost.scaleTimes(p.Read[:], p.Write[:], p.Near[:], p.Barrier[:])
+	cost.scaleRates(&p.ReadIOPS, &p.WriteIOPS, &p.ReadBytes, &p.WriteBytes)
+	return p
 }
 
 // readBlockLayer reads how the kernel passes writes to the device. Measured runs have
@@ -171,12 +179,12 @@ func ReadDisk(v *Values) simdisk.Config {
 func readBlockLayer(v *Values, c *simdisk.Config) {
 	c.SharesDevice = readSharedLayout(v)
 	c.MergeBytes = v.Config("disk.merge", "largest request into which adjacent pages are merged; 0: 64KiB").
-		Sometimes("16KiB", "1MiB").Measured("1MiB").Runtime().Bytes(0, 0, 1<<30)
+		Sometimes("16KiB", "1MiB").Measured("1MiB").Runtime().Unscaled().Bytes(0, 0, 1<<30)
 	c.Queue = int(v.Config("disk.queue", "write requests that syncs and writeback keep in a device at once; 0: any number").
-		Sometimes("1", "4").Measured("32").Runtime().Int(0, 0, 4096))
+		Sometimes("1", "4").Measured("32").Runtime().Unscaled().Int(0, 0, 4096))
 	c.WritebackAge = v.Config("disk.writeback",
 		"time after which the kernel writes a dirty file back (vm.dirty_expire_centisecs); 0: only once a tenth of disk.cache is dirty").
-		Sometimes("1ms", "20ms").Measured("30s").Runtime().Duration(0, 0, 24*time.Hour)
+		Sometimes("1ms", "20ms").Measured("30s").Runtime().ScaledInterval().Duration(0, 0, 24*time.Hour)
 }
 
 func readSharedLayout(v *Values) bool {
@@ -193,6 +201,7 @@ type Window struct {
 	WholeCycles      bool   // the window starts and ends with a checkpoint; Warmup and Duration are minimums
 	CycleLimit       uint64 // transactions after which a wait for a checkpoint ends; 0: no limit
 	Settle           int    // fewest checkpoints in a window that grows until its figures repeat; 0: it does not grow
+	BacklogLimit     uint64 // transactions up to which the warm-up and the window each go on while a backlog is not steady
 	ClientsOnWriter  bool   // clients run on the writer's machine and use its cores
 	// WarmupTransactions run before Warmup begins, so that tables have the same age at any throughput.
 	WarmupTransactions uint64
@@ -220,6 +229,8 @@ func ReadWindow(v *Values) Window {
 			"with window=cycles: most transactions to wait for a checkpoint; 0: no limit").Int(0, 0, 1<<40)),
 		Settle: int(param("window.settle", "measure at least this many checkpoints, and up to four times as many until throughput and WAL volume "+
 			"have settled; 0: do not; 8 in a study of your own design").Int(0, 0, 1024)),
+		BacklogLimit: uint64(param("window.backlog", "transactions up to which the window grows until it covers whole cycles of each backlog, "+
+			"such as dirty pages or layers to compact; 0: it does not; a study chooses it").Int(0, 0, 1<<40)),
 		ClientsOnWriter: param("client.machine", "where the clients run; own: on machines of their own; writer: on the writer's cores").
 			Choice("own", "own", "writer") == "writer",
 		WarmupTransactions: uint64(param("warmup.transactions", "transactions that run before the time of warmup begins").Int(0, 0, 1<<40)),

@@ -2,10 +2,14 @@ package setting
 
 import (
 	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )
@@ -24,14 +28,67 @@ var diskRoles = []role{
 	{"data", "disks that hold data pages", nil},
 	{"volume", "the volume servers' disks", []string{"wal", "data"}},
 	{"log", "the log server's disk", []string{"wal"}},
-	{"hotlog", "the storage nodes' log disks", []string{"wal"}},
-	{"pages", "the storage nodes' page disks", []string{"data"}},
-	{"safekeeper", "the safekeepers' disks", []string{"wal"}},
-	{"pageserver", "the pageservers' disks", []string{"data"}},
+	{ServiceRole, "the storage service's disks", []string{}},
+	{"hotlog", "the storage nodes' log disks", []string{ServiceRole}},
+	{"pages", "the storage nodes' page disks", []string{ServiceRole}},
+	{"safekeeper", "the safekeepers' disks", []string{ServiceRole}},
+	{"pageserver", "the pageservers' disks", []string{ServiceRole}},
 	{"redo", "the data nodes' redo log disks", []string{"wal"}},
 	{"tablespace", "the data nodes' tablespace disks", []string{"data"}},
 	{"standby", "the standby's disks", []string{}}, // see Env.WithDiskLimits
 }
+
+// ServiceRole is the role of the disks of a storage service, and the parent of each role in it. A measured run gives those
+// disks hardware of their own, because the settings disk.* describe the database server.
+const ServiceRole = "storage"
+
+// The settings of a storage service's hardware, besides those that every role has.
+const (
+	ServiceProfileKey = "disk.storage.profile"
+	ServiceCacheKey   = "disk.storage.cache"
+)
+
+// serviceHardware is the disks of a storage service in a measured run.
+type serviceHardware struct {
+	roles      []string // none in other runs
+	profile    simdisk.Profile
+	cachePages int
+}
+
+// readService assumes local NVMe drives, as the storage nodes of Aurora and Neon have, and 4 GiB of memory for each of four cores.
+func readService(v *Values) (s serviceHardware) {
+	field := func(key, help string) Field { return Optional(v.Config(key, help)).In(Measured).Runtime() }
+	s.profile = readProfile(field(ServiceProfileKey, "disk.profile of the storage service"), "nvme", readDiskCost(v.undeclared()))
+	s.cachePages = int(field(ServiceCacheKey, "disk.cache of the storage service; 0: unlimited").ScaledCache(simdisk.PageSize, 0).Int(16<<30/simdisk.PageSize, 0, 1<<30))
+	s.roles = ServiceRoles()
+	return s
+}
+
+// ServiceRoles returns ServiceRole and the roles that inherit from it.
+func ServiceRoles() (names []string) {
+	for _, r := range diskRoles {
+		if r.name == ServiceRole || slices.Contains(r.inherits, ServiceRole) {
+			names = append(names, r.name)
+		}
+	}
+	return names
+}
+
+// DisklessWarnings names the settings in a measured plan of a storage service that describe a disk of the database server.
+func DisklessWarnings(p faults.Plan) []string {
+	var keys []string
+	for _, kv := range p.Config {
+		if serverDiskKey.MatchString(kv.Key) {
+			keys = append(keys, kv.Key)
+		}
+	}
+	if keys == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("the database server of %s has no disk, so it runs without %s; disk.storage.* describe the storage nodes", p.Scenario, format.List(keys))}
+}
+
+var serverDiskKey = regexp.MustCompile(`^disk\.(profile|layout|cache|((wal|data)\.)?(sync|mbps|iops))$`)
 
 // cpuRoles have the setting cpu.ROLE.speed. Every design offers the first.
 var cpuRoles = []role{
@@ -50,18 +107,18 @@ type diskLimits struct {
 // readDiskLimits reads PREFIX.sync, PREFIX.mbps and PREFIX.iops, and applies cost.disk.
 func readDiskLimits(v *Values, prefix, about, fallback string, optional bool) diskLimits {
 	field := func(name, help string) Field {
-		f := v.Config(prefix+"."+name, help+"; 0: as in "+strings.ReplaceAll(fallback, "*", name)).Runtime()
+		f := v.Config(prefix+"."+name, help+"; 0: as in "+strings.ReplaceAll(fallback, "*", name)).Runtime().Unscaled()
 		if prefix != "disk" {
 			f = f.In(Measured) // see readRoles
 		}
 		f.setting.optional = optional
 		return f
 	}
-	mean := field("sync", "mean fsync latency of "+about+", before transfer time").Duration(0, 0, 10*time.Second)
+	mean := field("sync", "mean fsync latency of "+about+", before transfer time").Unscaled().Duration(0, 0, 10*time.Second)
 	l := diskLimits{
 		sync:           simdisk.WithTail(int64(mean), int64(mean)*readSyncTail(v.undeclared())/1000),
-		bytesPerSecond: 1000 * field("mbps", "throughput of "+about+" in MB/s").Thousandths(0, 0, 100_000_000),
-		iops:           field("iops", "operations per second of "+about).Int(0, 0, 10_000_000),
+		bytesPerSecond: 1000 * field("mbps", "throughput of "+about+" in MB/s").Unscaled().Thousandths(0, 0, 100_000_000),
+		iops:           field("iops", "operations per second of "+about).Unscaled().Int(0, 0, 10_000_000),
 	}
 	cost := readDiskCost(v.undeclared())
 	cost.scaleTimes(l.sync[:])
@@ -71,7 +128,7 @@ func readDiskLimits(v *Values, prefix, about, fallback string, optional bool) di
 
 func readSyncTail(v *Values) int64 {
 	return v.Config("disk.sync-tail", "99th percentile of fsync latency as a multiple of the mean, where a sync setting gives the mean").
-		Runtime().Thousandths(1000, 1000, 10_000)
+		Runtime().Unscaled().Thousandths(1000, 1000, 10_000)
 }
 
 func readDiskCost(v *Values) costPercent {
@@ -89,10 +146,12 @@ func (h *Hardware) readRoles(v *Values) {
 	if !v.measured && v.declared == nil {
 		return
 	}
-	h.disks, h.speeds = map[string][]diskLimits{}, map[string]int64{}
+	h.disks, h.speeds, h.service = map[string][]diskLimits{}, map[string]int64{}, readService(v)
 	for _, r := range diskRoles {
 		fallback := "disk.*"
-		if len(r.inherits) > 0 {
+		if r.name == ServiceRole {
+			fallback = ServiceProfileKey
+		} else if len(r.inherits) > 0 {
 			fallback = "disk." + strings.Join(r.inherits, ".*, else disk.") + ".*"
 		}
 		for _, parent := range slices.Backward(r.inherits) {
@@ -105,7 +164,7 @@ func (h *Hardware) readRoles(v *Values) {
 		if r.inherits != nil {
 			help, def, least, inherited = help+"; 0: as in cpu."+r.inherits[0]+".speed", 0, 0, h.speeds[r.inherits[0]]
 		}
-		f := v.Config("cpu."+r.name+".speed", help).In(Measured).Runtime()
+		f := v.Config("cpu."+r.name+".speed", help).In(Measured).Runtime().Unscaled()
 		f.setting.optional = i > 0
 		h.speeds[r.name] = cmp.Or(f.Thousandths(def, least, 100*sim.NormalSpeed), inherited)
 	}
@@ -122,6 +181,9 @@ func Contention(h Hardware) sim.Contention { return h.contention }
 
 // DiskOf returns base with the limits of a role. An unknown role has none.
 func DiskOf(h Hardware, role string, base simdisk.Config) simdisk.Config {
+	if slices.Contains(h.service.roles, role) {
+		base.Profile, base.CachePages, base.SharesDevice = h.service.profile, h.service.cachePages, false
+	}
 	for _, l := range h.disks[role] {
 		l.apply(&base.Profile)
 	}
@@ -131,7 +193,7 @@ func DiskOf(h Hardware, role string, base simdisk.Config) simdisk.Config {
 // DiskAmong is DiskOf for one of a machine's disks. A shared device has the limits of all
 // their roles; where these differ, the earlier disk's apply, which is the WAL's.
 func DiskAmong(h Hardware, role string, all []string, base simdisk.Config) simdisk.Config {
-	if !base.SharesDevice {
+	if !base.SharesDevice || slices.Contains(h.service.roles, role) {
 		return DiskOf(h, role, base)
 	}
 	for _, role := range slices.Backward(all) {

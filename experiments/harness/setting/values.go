@@ -3,7 +3,6 @@ package setting
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,10 +42,12 @@ type Setting struct {
 
 	File bool // its value names a file; see PinFile
 
-	// Divide is set by Field.Scaled. It returns a value divided by a factor, within the setting's range, and the factor that it achieved.
-	Divide func(value string, factor float64) (divided string, achieved float64)
+	Scaling Scaling
+	IsTime  bool
+	// Divide is set for a count, a size or a time. It returns a value divided by a factor,
+	// but neither below least nor below the setting's range, and the factor that it achieved.
+	Divide func(value string, factor float64, least int64) (divided string, achieved float64)
 
-	scaled   bool
 	optional bool // a common setting that applies only where it is listed
 	read     func(*faults.Values)
 }
@@ -175,10 +176,6 @@ func (f Field) SoftTimeout() Field { f.setting.SoftTimeout = true; return f }
 // A hunt that sets a slow network multiplies the value that it draws by Hardware.NetworkSlowdown.
 func (f Field) GrowsWithLatency() Field { f.setting.GrowsWithLatency = true; return f }
 
-// Scaled marks a count, size or time that is in proportion to the server's data or its checkpoint interval.
-// A study that scales the server down divides it by the same factor.
-func (f Field) Scaled() Field { f.setting.scaled = true; return f }
-
 // Optional marks a common setting that applies only in the scenarios that list it.
 func Optional(f Field) Field { f.setting.optional = true; return f }
 
@@ -211,15 +208,8 @@ func readField[T any](f Field, get func(line *faults.Values, key string) T, desc
 
 // readQuantity reads a number, size or time that has a range.
 func readQuantity[T ~int64](f Field, get func(*faults.Values, string, T, T, T) T, format func(T) string, def, least, most T) T {
-	if f.setting.scaled {
-		f.setting.Divide = func(value string, factor float64) (string, float64) {
-			before := get(faults.NewValues("", []faults.KV{{Value: value}}), "", 0, least, most)
-			if before <= 0 { // it means "no limit", or is invalid
-				return value, factor
-			}
-			after := max(T(math.Round(float64(before)/factor)), least, 1)
-			return format(after), float64(before) / float64(after)
-		}
+	if f.values.declared != nil {
+		f.setting.Divide = divider(get, format, least, f.setting.IsTime)
 	}
 
 	return readField(f, func(v *faults.Values, key string) T { return get(v, key, def, least, most) },
@@ -244,6 +234,7 @@ func (f Field) Bytes(def, least, most int64) int64 {
 
 // Duration reads a time such as 10ms.
 func (f Field) Duration(def, least, most time.Duration) time.Duration {
+	f.setting.IsTime = true
 	value := readQuantity(f, (*faults.Values).Duration, faults.FormatDuration, def, least, most)
 
 	_, given := f.values.line(f.setting.Line)

@@ -13,7 +13,7 @@ import (
 // readBackupRate returns the bytes per second of a running base backup, or 0.
 func readBackupRate(v *scenario.Values) int64 {
 	const help = "run a base backup on the writer throughout, which reads so many MB/s at most and forces full-page images; 0: none"
-	return 1000 * v.Config("basebackup.mbps", help).In(scenario.Measured).Runtime().Thousandths(0, 0, 100_000_000)
+	return 1000 * v.Config("basebackup.mbps", help).In(scenario.Measured).Runtime().Unscaled().Thousandths(0, 0, 100_000_000)
 }
 
 // StartBackup starts the base backup that a measured plan asks for. It reads the data files over and

@@ -64,21 +64,21 @@ func Read(v *scenario.Values) Config {
 		Name: field(Key, "protection against torn pages; the last four turn full-page writes off unless fpw is given").
 			Choice(FPW, Names()...),
 		AtomicUnit: int(field("disk.atomic", "largest aligned direct write that the device keeps whole; 0: 16KiB under atomic-write").
-			Bytes(0, 0, 64<<10)),
+			Unscaled().Bytes(0, 0, 64<<10)),
 		FileSystem: simdisk.ZFS(),
 	}
 
 	if field("cow.fs", "file system of protection=copy-on-write").Choice("zfs", "zfs", "btrfs") == "btrfs" {
 		c.FileSystem = simdisk.Btrfs()
 	}
-	record := field("cow.record", "its record size; 0: 8KiB for zfs, 4KiB for btrfs").Bytes(0, 0, 1<<20)
+	record := field("cow.record", "its record size; 0: 8KiB for zfs, 4KiB for btrfs").Unscaled().Bytes(0, 0, 1<<20)
 	c.FileSystem.Record = cmp.Or(record, c.FileSystem.Record)
 	c.FileSystem.GroupTime = field("cow.interval", "time between two transaction groups of zfs (zfs_txg_timeout)").
-		In(scenario.Measured).Duration(5*time.Second, time.Millisecond, time.Hour)
+		In(scenario.Measured).ScaledInterval().Duration(5*time.Second, time.Millisecond, time.Hour)
 
-	c.Ring.BatchPages = int(field("doublewrite.pages", "pages per batch of the double-write buffer").Measured("128").Int(4, 1, 1024))
+	c.Ring.BatchPages = int(field("doublewrite.pages", "pages per batch of the double-write buffer").Measured("128").Unscaled().Int(4, 1, 1024))
 	c.Ring.Batches = int(field("doublewrite.batches", "batches in the double-write ring; data files are synced when half are in use").
-		Measured("64").Int(4, 1, 4096))
+		Measured("64").ScaledTo(2).Int(4, 1, 4096))
 	return c
 }
 

@@ -23,6 +23,7 @@ type ScatterAxis struct {
 // ScatterPoint is one arm. If it lacks a figure, it is drawn in a margin beyond the end of that axis.
 type ScatterPoint struct {
 	Name, Note string // the two lines of its label
+	Curve      string // the points with the same one are joined, in order
 	Level      RiskLevel
 	At         [2]stats.Estimate
 }

@@ -23,10 +23,11 @@ import (
 func Workload() scenario.Workload {
 	own := scenario.Declare(readConfig)
 	return oltp.Define(scenario.Workload{
-		Name:     "ingest",
-		About:    "bulk ingest: batches of inserts with sequential or random keys",
-		Settings: slices.Concat(own, scenario.Common("rate")),
-		Params:   oltp.Params("50", own),
+		Name:       "ingest",
+		About:      "bulk ingest: batches of inserts with sequential or random keys",
+		Settings:   slices.Concat(own, scenario.Common("rate")),
+		Params:     oltp.Params("50", own),
+		DivideData: divideData,
 		// Rows are never updated or deleted, so dead index entries and truncation are rare.
 		UnreachedMarks: []string{
 			"heap.chain-followed", "heap.cross-page-update", "heap.hot-update", "heap.line-dead", "heap.pruned-on-read",
@@ -180,4 +181,12 @@ func (w *workload) check(scan oltp.Scanner, final bool) (err error) {
 		return w.batches.Check("batches", int64(len(rows)))
 	}
 	return nil
+}
+
+func divideData(s scenario.Sizes, factor float64) float64 {
+	if s.IsOn("ingest.index") { // it has the same 1,000 insertion points at any size
+		return 1
+	}
+	s.Divide("ingest.preload", factor, 1)
+	return factor
 }

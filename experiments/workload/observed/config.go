@@ -1,7 +1,10 @@
 package observed
 
 import (
+	"fmt"
+
 	"tornpage/engine/page"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 )
 
@@ -55,4 +58,19 @@ func readConfig(v *scenario.Values) (c config) {
 	c.scale = param("scale", "factor by which a study divided the page classes; sessions then meet in rows as rarely as before").
 		Runtime().Int(1, 1, 1<<30)
 	return c
+}
+
+func divideData(s scenario.Sizes, factor float64) float64 {
+	for _, name := range classNames {
+		s.Divide("observed."+name+".pages", factor, 1)
+	}
+	s.Set("observed.scale", fmt.Sprint(int64(factor)))
+	return factor
+}
+
+// unscaledVacuum keeps autovacuum as rare in a scaled-down run as at full size, because the workload imitates vacuum's WAL itself.
+func unscaledVacuum() []scenario.Setting {
+	nap := scenario.Common("vacuum.nap")
+	nap[0].Scaling = setting.Scaling{Kind: setting.Unscaled}
+	return nap
 }

@@ -19,10 +19,11 @@ const Name = "observed"
 func Workload() scenario.Workload {
 	own := scenario.Declare(readConfig)
 	return oltp.Define(scenario.Workload{
-		Name:     Name,
-		About:    "imitates the server that tornpage calibrate watched; give its file with --config",
-		Settings: slices.Concat(own, scenario.Common("rate")),
-		Params:   oltp.Params("60", own),
+		Name:       Name,
+		About:      "imitates the server that tornpage calibrate watched; give its file with --config",
+		Settings:   slices.Concat(own, scenario.Common("rate"), unscaledVacuum()),
+		DivideData: divideData,
+		Params:     oltp.Params("60", own),
 		// The observed figures include the server's vacuums. A simulated vacuum of the added
 		// rows would log their page images a second time.
 		Measured: []faults.KV{{Key: "vacuum.inserts", Value: "1000000000"}},

@@ -17,12 +17,20 @@ import (
 func Workload() scenario.Workload {
 	own := scenario.Declare(readConfig)
 	return oltp.Define(scenario.Workload{
-		Name:     "sysbench",
-		About:    "sysbench OLTP: point selects, range scans, updates, a delete and an insert",
-		Settings: slices.Concat(own, scenario.Common("keys", "rate")),
-		Params:   append(oltp.Params("80", own), faults.Vary("keys", "24", "12")),
-		Measured: []faults.KV{{Key: "keys", Value: "100000"}},
+		Name:       "sysbench",
+		About:      "sysbench OLTP: point selects, range scans, updates, a delete and an insert",
+		Settings:   slices.Concat(own, scenario.Common("keys", "rate")),
+		Params:     append(oltp.Params("80", own), faults.Vary("keys", "24", "12")),
+		Measured:   []faults.KV{{Key: "keys", Value: "100000"}},
+		DivideData: divideData,
 	}, newSuite)
+}
+
+func divideData(s scenario.Sizes, factor float64) float64 {
+	if s.Value("sysbench.dist") == "special" { // most changes go to under 1% of the rows
+		return s.Divide("keys", factor, 50*scenario.RowsPerClient*s.Number("clients"))
+	}
+	return scenario.DivideKeys(s, factor)
 }
 
 const (

@@ -4,6 +4,7 @@
 package tpcb
 
 import (
+	"fmt"
 	"iter"
 
 	"tornpage/checkers"
@@ -23,7 +24,8 @@ const (
 	tpcbAccounts = "pgbench_accounts"
 	tpcbHistory  = "pgbench_history"
 
-	tellersPerBranch = 10
+	tellersPerBranch  = 10
+	accountsPerBranch = 100_000
 	// In the ledger accounts have their own numbers, tellers and branches come
 	// behind them.
 	ledgerTeller = 1 << 40
@@ -48,6 +50,7 @@ func Workload() scenario.Workload {
 				heapHistory: measured && !env.Offers.Has(scenario.OwnEngine)}, nil
 		})
 	w.Settings = append(w.Settings, scenario.Declare(readBranches)...)
+	w.DivideData = divideData
 	return w
 }
 
@@ -62,7 +65,7 @@ func (l *tpcb) branches() int64 {
 		return l.branchCount
 	}
 	if l.fullSize {
-		return max(1, l.s.Keys/100_000)
+		return max(1, l.s.Keys/accountsPerBranch)
 	}
 	return max(1, l.s.Keys/100)
 }
@@ -167,4 +170,16 @@ func (l *tpcb) ScanBalances(r *host.Rand, conn *db.Conn, a *checkers.Audit, visi
 		}
 	}
 	return nil
+}
+
+// divideData fixes the number of branches first. By default they would shrink with the accounts, and contention would grow.
+// Those that remain have ten tellers each, whose pages must stay a small part of the data.
+func divideData(s scenario.Sizes, factor float64) float64 {
+	const branchesPerClient, fewestAccountsPerBranch = 10, 75
+	if s.Value("tpcb.branches") == "0" {
+		s.Set("tpcb.branches", fmt.Sprint(max(int64(s.Number("keys"))/accountsPerBranch, 1)))
+	}
+
+	s.Divide("tpcb.branches", factor, branchesPerClient*s.Number("clients"))
+	return s.Divide("keys", factor, max(scenario.FewestKeys(s), fewestAccountsPerBranch*s.Number("tpcb.branches")))
 }

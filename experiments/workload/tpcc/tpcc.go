@@ -16,11 +16,12 @@ import (
 func Workload() scenario.Workload {
 	own := scenario.Declare(readConfig)
 	return oltp.Define(scenario.Workload{
-		Requires: scenario.RepeatableRead, // its reads expect to see whole orders
-		Name:     "tpcc",
-		About:    "TPC-C: five order-entry transactions, with the consistency conditions checked after every recovery",
-		Settings: slices.Concat(own, scenario.Common("rate")),
-		Params:   oltp.Params("100", own),
+		Requires:   scenario.RepeatableRead, // its reads expect to see whole orders
+		Name:       "tpcc",
+		About:      "TPC-C: five order-entry transactions, with the consistency conditions checked after every recovery",
+		Settings:   slices.Concat(own, scenario.Common("rate")),
+		Params:     oltp.Params("100", own),
+		DivideData: divideData,
 		// Its transactions and initial load are long, so faults must be spread further.
 		Profile: faults.Profile{Latency: 15 * time.Millisecond},
 	}, func(env *scenario.Env) (*oltp.Suite, error) {
@@ -138,4 +139,14 @@ func (c config) drawWarehouse(r *host.Rand, home int64, percent uint64) int64 {
 func timestamp(id int64) row.Value {
 	const loadTime = 800_000_000_000_000 // in 2025
 	return row.NewTimestamp(loadTime + id)
+}
+
+// divideData keeps four warehouses for each client, and then makes each warehouse smaller.
+func divideData(s scenario.Sizes, factor float64) float64 {
+	clients := s.Number("clients")
+	achieved := s.Divide("tpcc.warehouses", factor, 4*clients)
+
+	sharing := max(clients/s.Number("tpcc.warehouses"), 1) // sessions that order from one stock
+	rest := s.Divide("tpcc.items", factor/achieved, 5*scenario.RowsPerClient*sharing)
+	return achieved * min(rest, s.Divide("tpcc.customers", rest, 30))
 }

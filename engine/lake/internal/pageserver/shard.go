@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/lake/config"
 	"tornpage/engine/lake/internal/layer"
 	"tornpage/engine/lake/internal/proto"
 	"tornpage/engine/lake/internal/rpc"
@@ -55,6 +56,9 @@ func attach(s *server, number uint32, generation uint64) *shard {
 		ingestRate: throttle.New(s.m, s.cfg.IngestRate, ingestBurst),
 		uploads:    transferSlots{s.cfg.Transfers, s.m.NewCond(host.WaitWork)},
 		downloads:  transferSlots{s.cfg.Transfers, s.m.NewCond(host.WaitBufferIO)},
+	}
+	if attached := s.cfg.Events.ShardAttached; attached != nil {
+		attached(number, sh.mainProgress)
 	}
 	s.m.Go("shard maintenance", func() {
 		if sh.retry(sh.loadIndex) == nil {
@@ -147,3 +151,16 @@ func corrupt(err error) error {
 
 // maxParallel is how many reads or deletions one operation runs at a time.
 const maxParallel = 16
+
+func (sh *shard) mainProgress() config.ShardProgress {
+	t := sh.timeline(proto.Main)
+	if t == nil {
+		return config.ShardProgress{}
+	}
+
+	deltas := t.layers.At(t.flushedLSN)
+	if len(deltas) > 0 && deltas[0].Kind == layer.ImageLayer {
+		deltas = deltas[1:]
+	}
+	return config.ShardProgress{IngestedLSN: t.ingestedLSN, UploadedLSN: t.uploadedLSN, DeltaBytes: int64(deltas.Bytes()) + t.openBytes + t.frozenBytes}
+}

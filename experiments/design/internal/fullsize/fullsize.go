@@ -36,10 +36,10 @@ func ReadFactors(v *scenario.Values) Factors {
 		return v.Config(key, help+"; a study sets it").In(scenario.Measured).Runtime()
 	}
 
-	size := field(setting.PolicyScaleKey, "how many times larger than the simulated server is the one that the image policy sees").Int(1, 1, 1<<16)
-	clock := field(setting.PolicyClockKey, "how many times faster the image policy's clock runs; 0: as policy.scale").Int(0, 0, 1<<24)
-	lsn := field(setting.PolicyLSNKey, "how many times larger the image policy's LSNs are; 0: as policy.scale").Int(0, 0, 1<<24)
-	first := field(setting.PolicyCopyKey, "which of the pages that a simulated page stands for is simulated").Int(0, 0, 1<<16)
+	size := field(setting.PolicyScaleKey, "how many times larger than the simulated server is the one that the image policy sees").Unscaled().Int(1, 1, 1<<16)
+	clock := field(setting.PolicyClockKey, "how many times faster the image policy's clock runs; 0: as policy.scale").Unscaled().Int(0, 0, 1<<24)
+	lsn := field(setting.PolicyLSNKey, "how many times larger the image policy's LSNs are; 0: as policy.scale").Unscaled().Int(0, 0, 1<<24)
+	first := field(setting.PolicyCopyKey, "which of the pages that a simulated page stands for is simulated").Unscaled().Int(0, 0, 1<<16)
 	return Factors{int(size), time.Duration(cmp.Or(clock, size)), wal.LSN(cmp.Or(lsn, size)), uint32(first)}
 }
 

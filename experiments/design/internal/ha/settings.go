@@ -17,7 +17,7 @@ const monitorDisk = "decisions"
 // ReadConfig reads the settings of a cluster. The caller adds the instances.
 func ReadConfig(v *scenario.Values) cluster.Config {
 	read := func(f scenario.Field, ms time.Duration) time.Duration {
-		return f.Runtime().Duration(ms*time.Millisecond, time.Millisecond, time.Hour)
+		return f.Runtime().Unscaled().Duration(ms*time.Millisecond, time.Millisecond, time.Hour)
 	}
 	cfg := cluster.Config{
 		Monitor: MonitorName, Monitors: []string{MonitorName}, Disk: monitorDisk, Clients: scenario.Port,

@@ -37,7 +37,6 @@ const (
 	Assumption                // the summary gives its answer beside the study's own
 	LargerSize                // it shows whether p99 latency at a fixed rate has settled, and runs only until it has
 	HiddenLimits              // it shows whether a user's design behaves differently at a much larger size
-	LayerCycles               // it covers whole cycles of the pageservers
 	QuietServer               // it shows an image policy months of uptime
 )
 
@@ -65,7 +64,7 @@ func For(p plan.Plan) (all []Alternative) {
 
 // like returns an alternative that is the plan itself, for the caller to change.
 func like(p plan.Plan, role Role, input, change string) Alternative {
-	return Alternative{Role: role, Input: input, Change: change, Servers: p.Servers(), Choices: plan.Choices{Scale: p.Scale, Estimate: p.Choices.Estimate}}
+	return Alternative{Role: role, Input: input, Change: change, Servers: p.Servers(), Choices: plan.Choices{Estimate: p.Choices.Estimate}}
 }
 
 // isOneRunRepeated reports whether several arms have the same plan, so that no input can make them differ.
@@ -73,18 +72,27 @@ func isOneRunRepeated(p plan.Plan) bool {
 	return len(p.Runs) > 1 && !slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Plan.String() != p.Runs[0].Plan.String() })
 }
 
-// SmallerScale returns the plan at half of its factor, or at full size if that is near and
+// SmallerScale returns the plan at half of its factors, or at full size if that is near and
 // affordable. Two steps that are each within the tolerance could add up to more.
 func SmallerScale(p plan.Plan, role Role) Alternative {
 	a := like(p, role, "the scale of the simulation (--duration runs at full size)", "a smaller scale factor")
-	a.Choices.Scale, a.Skipped = p.Scale/2, p.Scale < 2 || isOneRunRepeated(p)
+	a.Servers, a.Skipped = enlarged(p, 2), p.Scale < 2 || isOneRunRepeated(p)
 	if p.Scale == 4 {
-		full, err := plan.Make(a.Servers, plan.Choices{Scale: 1})
+		full, err := plan.Make(enlarged(p, 4), plan.Choices{})
 		if err == nil && full.LoadsQuickly() && full.Steady == p.Steady {
-			a.Choices.Scale = 1
+			a.Servers = full.Servers()
 		}
 	}
 	return a
+}
+
+// enlarged returns the plan's servers at so many times their simulated size, up to the full one.
+func enlarged(p plan.Plan, times float64) []describe.Server {
+	servers := p.Servers()
+	for i, s := range servers {
+		servers[i].Scale = max(s.Scale/times, 1)
+	}
+	return servers
 }
 
 // LargerSizes returns the plan at 4, 16 and 64 times its size, up to the full one, and as far as that is affordable.
@@ -92,12 +100,12 @@ func SmallerScale(p plan.Plan, role Role) Alternative {
 func LargerSizes(p plan.Plan) (all []Alternative) {
 	const sizes, step = 3, 4
 	const mostStatements = 8e6 // for two arms; about 90 CPU-seconds
-	budget, scale := mostStatements/float64(min(len(p.Runs), 2)), p.Scale
+	budget, times := mostStatements/float64(min(len(p.Runs), 2)), 1.0
 
 	for range sizes {
 		a := like(p, LargerSize, "a larger size", "larger sizes, as far as p99 latency needed them")
-		a.Skipped, scale = scale <= 1, max(scale/step, 1)
-		a.Choices.Scale = scale
+		a.Skipped, times = times >= p.Scale, step*times
+		a.Servers = enlarged(p, times)
 
 		// Left to itself, a larger plan would save time on the age of its tables and on whole cycles.
 		if p.Steady {
@@ -131,8 +139,8 @@ func olderTables(p plan.Plan) Alternative {
 	}
 
 	a := like(p, Choice, AgeInput, "older tables")
-	scale, affordable := p.ScaleForAgeing()
-	a.Choices, a.Skipped = plan.Choices{Scale: scale, Age: 1}, !affordable || !slices.ContainsFunc(p.Runs, mayDrift)
+	servers, affordable := p.ServersForAgeing()
+	a.Servers, a.Choices, a.Skipped = servers, plan.Choices{Age: 1}, !affordable || !slices.ContainsFunc(p.Runs, mayDrift)
 	if p.Steady {
 		a.Choices.Age = older
 	}

@@ -15,6 +15,9 @@ const realisticBytes = 1.6e9
 func realisticData(p plan.Plan) Alternative {
 	const leastGrowth = 4
 	own := p.Servers()
+	for i := range own { // more data needs another factor
+		own[i].Scale = 0
+	}
 	a := Alternative{Role: Assumption, Input: "the size of the data", Servers: own, Skipped: true}
 
 	for bytes := realisticBytes; bytes >= max(leastGrowth*own[0].DataBytes, 1e6) && !isOneRunRepeated(p); bytes /= 2 {

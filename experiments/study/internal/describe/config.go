@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -128,6 +129,9 @@ func (c Config) IsOutside() bool {
 
 // HasStandby reports whether the design has a streaming standby.
 func (c Config) HasStandby() bool { return c.Has("standby.sync") }
+
+// HasStorageService reports whether the database server has no disk, and its storage nodes have hardware of their own.
+func (c Config) HasStorageService() bool { return c.Has(setting.ServiceProfileKey) }
 
 // WritesPages reports whether the writer has data files, which its checkpoints write.
 func (c Config) WritesPages() bool { return c.Has("checkpoint.target") }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/pilot"
 	"tornpage/model/estimate"
 )
@@ -137,6 +138,41 @@ func (s Server) CycleWrites() float64 {
 		writes *= 0.98
 	}
 	return writes
+}
+
+// EarlyCheckpointError predicts by what share the WAL volume is too high once the server is divided by a factor.
+//
+// Small tables keep their size, so their page images fill more of a scaled-down checkpoint distance. A study subtracts those images.
+// But they also end the cycle early, and fewer transactions then share the images of all other pages.
+func (s Server) EarlyCheckpointError(factor float64) float64 {
+	l, writes := s.Load, s.CycleWrites()
+	walBytes := func(writes float64) float64 { return writes*l.RecordBytes + l.ImageBytes(writes) }
+	if distance := s.Number("checkpoint.bytes"); writes == 0 || distance == 0 || walBytes(writes) < 0.95*distance {
+		return 0
+	}
+
+	small := l
+	small.Changed = l.Unscaled
+	surplus := factor * small.ImageBytes(writes/factor) / walBytes(writes)
+
+	// The WAL of the lost transactions is that of the cycle's end, where few pages still need an image.
+	const step = 0.01
+	lastShare := 1 - walBytes((1-step)*writes)/walBytes(writes)
+	return surplus * (step/lastShare - 1)
+}
+
+// BacklogCycleWrites predicts the writing transactions in the longest cycle of the design's
+// backlogs, once the server is divided by a factor. It returns 0 if the design declares none.
+func (s Server) BacklogCycleWrites(factor float64) float64 {
+	cycleBytes, walBytes := s.Scenario.Design().CycleBytes, s.Load.RecordBytes
+	if cycleBytes == nil || walBytes == 0 {
+		return 0
+	}
+
+	if writes := s.CycleWrites(); writes > 0 {
+		walBytes += s.Load.ImageBytes(writes) / writes
+	}
+	return float64(cycleBytes(scenario.NewValues(s.Divided(factor).Plan, nil))) / walBytes
 }
 
 // Grows reports whether indexes grow so fast that their page images depend on how long the workload has run.

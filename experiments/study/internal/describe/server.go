@@ -24,6 +24,7 @@ type Server struct {
 	Given  Config // only what the user stated
 	Name   string // of the arm
 	Load   Load
+	Scale  float64 // the factor by which it is divided; 0 until a plan has chosen one
 
 	DataBytes float64 // the workload's own estimate of its tables and indexes
 	Memory    float64 // bytes that were assumed; 0 if they were stated or make no difference
@@ -115,7 +116,7 @@ func (s Server) HasOwnSize() bool {
 
 // AssumesFlushTime reports whether the disk is one whose flush time was neither measured nor stated.
 func (s Server) AssumesFlushTime() bool {
-	return s.File == nil && s.Value("disk.profile") == "gp3" && !s.Sets("disk.sync") && !s.Sets("disk.wal.sync")
+	return s.File == nil && !s.HasStorageService() && s.Value("disk.profile") == "gp3" && !s.Sets("disk.sync") && !s.Sets("disk.wal.sync")
 }
 
 // StatedCycle returns the checkpoint.time that the user gave, or 0.
@@ -160,7 +161,7 @@ const (
 const DirtyShare = 0.1
 
 func (s Server) choosesMemory() bool {
-	return s.File == nil && s.Has("disk.cache") && !s.Given.Sets("disk.cache")
+	return s.File == nil && !s.HasStorageService() && !s.Given.Sets("disk.cache")
 }
 
 // assumeMemory gives a finite page cache to the servers that have none stated, unless their data is so small

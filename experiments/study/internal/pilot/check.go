@@ -92,7 +92,7 @@ func (c Config) withCaches(p profile, share float64) Config {
 	if c.number("disk.cache") > c.number("pool.pages") { // it must stay the smaller one
 		pool = fewest / 3
 	}
-	for cache, least := range map[string]float64{"pool.pages": pool, "disk.cache": fewest, "quorum.cache": fewest} {
+	for cache, least := range map[string]float64{"pool.pages": pool, "disk.cache": fewest, "disk.storage.cache": fewest, "quorum.cache": fewest} {
 		if pages := c.number(cache); pages > 0 {
 			c = c.set(cache, min(max(pages*share, least), 4*p.dataPages+4096))
 		}

@@ -52,7 +52,7 @@ func (e *Estimator) costRuns(c Config, p profile) (r costRuns, err error) {
 	}
 	r.images = run(one, job{sessions: 1, transactions: w.batch, allImages: true})
 	pages, missing := r.base.dataPages(), one
-	for _, cache := range []string{"disk.cache", "quorum.cache"} { // of storage servers
+	for _, cache := range []string{"disk.storage.cache", "quorum.cache"} { // of storage servers
 		if share := c.number(cache) / p.dataPages; share > 0 && share < 1 && !c.writesPages() {
 			missing = missing.set(cache, max(32, pages*math.Exp2(math.Round(math.Log2(share)))))
 		}

@@ -5,7 +5,6 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments/harness/setting"
-	"tornpage/experiments/study/internal/describe"
 )
 
 // PolicyFactor returns how many times larger than the run is the server that its image policy can be shown.
@@ -31,23 +30,4 @@ func (r Run) WithFullSizePolicy() Run {
 		r.DivideOwnSettings(r.Server.Config, r.Scale/factor)
 	}
 	return r
-}
-
-// ForLayerCycles returns a run of lake that is scaled down, with its layers, until the pageservers' cycles of flushes,
-// compactions and image layers can be simulated. walBytes is the WAL of a transaction. ok is false if that costs too much.
-func (r Run) ForLayerCycles(walBytes float64) (layered Run, ok bool) {
-	const wantedFlush, cycles, mostTransactions = 1 << 20, 3, 600_000
-	s, factor := r.Server, max(r.Scale, 1)
-	for s.Number("lake.flush")/factor > wantedFlush && s.ToleratesScale(2*factor) {
-		factor *= 2
-	}
-
-	layered = Run{Config: s.DividedWithLayers(factor), Server: s, Scale: factor}
-	for _, kv := range describe.Settings("window=fixed window.settle=0 duration=2s warmup=0s " + describe.AgeKey + "=0") {
-		layered.Set(kv.Key, kv.Value)
-	}
-	layered.Set("window.limit", fmt.Sprint(2*mostTransactions))
-
-	cycleBytes := layered.Number("lake.flush") * s.Number("lake.compaction") * s.Number("lake.image-layer")
-	return layered, cycles*cycleBytes/walBytes <= mostTransactions
 }

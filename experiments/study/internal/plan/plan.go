@@ -13,7 +13,7 @@ import (
 
 // Choices override what Make would choose.
 type Choices struct {
-	Scale float64 // by which the servers are divided
+	Scale float64 // by which all servers are divided
 	Age   float64 // multiplies the warm-up that ages the tables, which then has no limit
 
 	Estimate bool // the runs are inputs of the analytic model
@@ -22,7 +22,7 @@ type Choices struct {
 // Plan has a run for each server.
 type Plan struct {
 	Runs     []Run
-	Scale    float64 // of the servers without a duration
+	Scale    float64 // the largest of the runs' factors, and at least 1
 	Steady   bool    // the warm-up brings the tables to their steady state
 	ChoseAge bool    // the warm-up is the study's choice
 	Choices  Choices
@@ -37,21 +37,22 @@ type Run struct {
 	Window  estimate.Window // of an estimate; zero for whole cycles
 }
 
-// Make scales the servers down by one factor, and chooses their warm-ups and windows.
+// Make scales the servers down, and chooses their warm-ups and windows.
 // For servers that still need a survey, the plan shows only whether their data fits.
 func Make(servers []describe.Server, c Choices) (Plan, error) {
 	if c.Estimate {
 		return forEstimate(servers)
 	}
 
-	scalable := slices.DeleteFunc(slices.Clone(servers), describe.Server.HasOwnDuration)
-	p := Plan{Scale: cmp.Or(c.Scale, chooseScale(scalable)), ChoseAge: all(servers, choosesAge), Choices: c}
-	p.Steady = c.Age > 0 || p.ChoseAge && reachSteadyState(servers, p.Scale)
+	servers = withScales(servers, c.Scale)
+	p := Plan{Scale: 1, ChoseAge: all(servers, choosesAge), Choices: c}
+	p.Steady = c.Age > 0 || p.ChoseAge && reachSteadyState(servers)
 
+	scalable := slices.DeleteFunc(slices.Clone(servers), describe.Server.HasOwnDuration)
 	for _, s := range servers {
 		r := Run{Config: s.Config, Server: s}
 		if !s.HasOwnDuration() {
-			r.Config, r.Scale = s.Divided(p.Scale), p.Scale
+			r.Config, r.Scale, p.Scale = s.Divided(s.Scale), s.Scale, max(p.Scale, s.Scale)
 			r.chooseWindow()
 			r.chooseWarmup(scalable, p.Steady, c.Age)
 		}
@@ -69,7 +70,7 @@ func Make(servers []describe.Server, c Choices) (Plan, error) {
 	return p, nil
 }
 
-// Servers returns the servers that the plan was made for.
+// Servers returns the servers that the plan was made for, with their scale factors.
 func (p Plan) Servers() (servers []describe.Server) {
 	for _, r := range p.Runs {
 		servers = append(servers, r.Server)

@@ -39,7 +39,7 @@ func TestScaleAndWindow(t *testing.T) {
 		want                 string
 		steady, extrapolated bool
 	}{
-		{"", "", 7700, 8000, "keys=3125 tpcb.branches=4 checkpoint.time=2344ms checkpoint.bytes=4325376 window=cycles", true, false},
+		{"", "", 7700, 8000, "keys=3125 tpcb.branches=4 checkpoint.time=2344ms checkpoint.bytes=4224KiB window=cycles", true, false},
 		{"checkpoint.time=1s", "", 7700, 8000, "checkpoint.time=1s window=cycles duration=1501ms", true, false},
 		{"duration=90s warmup=0s", "", 7700, 8000, "duration=90s warmup=0s", false, false},
 		{"warmup=3s", "", 7700, 8000, "keys=3125 warmup=3s", false, false},

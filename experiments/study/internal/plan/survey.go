@@ -20,8 +20,10 @@ func newSurvey(c describe.Config, scale float64, window time.Duration, warmupTra
 	for _, kv := range describe.Settings("checkpoint.time=0s checkpoint.bytes=0 checkpoint.records=0 window=fixed warmup=0s") {
 		c.Set(kv.Key, kv.Value)
 	}
-	if c.Sets("window.settle") {
-		c.Set("window.settle", "0")
+	for _, key := range []string{"window.settle", "window.backlog"} {
+		if c.Sets(key) {
+			c.Set(key, "0")
+		}
 	}
 	c.Set("duration", faults.FormatDuration(window))
 	c.Set(describe.AgeKey, fmt.Sprintf("%.0f", warmupTransactions))

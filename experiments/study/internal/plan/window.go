@@ -46,6 +46,22 @@ func (r *Run) chooseWindow() {
 		r.SetDefault("window.limit", fmt.Sprint(int64(10*max(mostCycleStatements, cycle)/l.WriteShare)))
 	}
 	r.SetDefault("duration", faults.FormatDuration(window))
+
+	if l.Rate > 0 && !r.HasFaults() && !fixed && !r.Partial {
+		r.awaitBacklogs(window.Seconds() * l.Rate)
+	}
+}
+
+// awaitBacklogs lets a window of so many writing transactions grow until it covers whole cycles of the design's backlogs.
+func (r *Run) awaitBacklogs(writes float64) {
+	// A window must end with a checkpoint too, and two cycles of different lengths can take five rounds to end together.
+	const mostWindows, mostCycles = 3, 5
+
+	s := r.Server
+	if backlogStatements(s, r.Scale) <= mostBacklogStatements {
+		writes = max(mostWindows*writes, mostCycles*s.BacklogCycleWrites(r.Scale))
+	}
+	r.SetDefault("window.backlog", fmt.Sprintf("%.0f", writes/s.Load.WriteShare))
 }
 
 // awaitSettling lets the window grow until its figures repeat, unless its length is given.
@@ -73,6 +89,10 @@ func (r *Run) chooseWarmup(servers []describe.Server, steady bool, age float64) 
 	// Servers that need a similar age get the same. A small difference would put
 	// their windows at different points of vacuum's cycle, and show as an effect.
 	for _, other := range servers {
+		if other.Scenario.Name != r.Scenario.Name && !other.IsOutside() && !r.IsOutside() { // a user's design is often a variant of another
+			continue
+		}
+
 		needed, own := other.Load.AgeingWrites(), l.AgeingWrites()
 		if steady && needed <= 2*own && own <= 2*needed {
 			writes = max(writes, max(age, 1)*needed/r.Scale)
@@ -106,14 +126,14 @@ func choosesAge(s describe.Server) bool {
 }
 
 // reachSteadyState reports whether the warm-up ages the tables of every server.
-func reachSteadyState(servers []describe.Server, scale float64) bool {
+func reachSteadyState(servers []describe.Server) bool {
 	// A checkpoint.time so short is that of a benchmark, which runs for a few cycles after its bulk load.
 	const benchmarkCycle, mostBenchmarkCycles = time.Minute, 20
 	endsBeforeSteadyState := func(s describe.Server) bool {
 		cycle := s.StatedCycle()
 		return cycle > 0 && cycle < benchmarkCycle && s.Load.AgeingWrites() > mostBenchmarkCycles*cycle.Seconds()*s.Load.Rate
 	}
-	return !all(servers, endsBeforeSteadyState) && affordAgeing(servers, scale)
+	return !all(servers, endsBeforeSteadyState) && all(servers, affordsAgeing)
 }
 
 // hasCostlyVacuums reports whether the vacuums of tables that only get inserts log enough page images to

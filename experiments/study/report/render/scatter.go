@@ -20,6 +20,8 @@ const (
 	inkColour, gridColour, frontierColour = "#24292f", "#e4e8ec", "#1a7f37"
 )
 
+var curveColours = []string{"#8250df", "#bf8700", "#1b7c83", "#bf3989", "#6e7781"}
+
 var markerLooks = map[report.RiskLevel]struct{ symbol, colour string }{
 	report.DataKept:         {"●", "#0969da"},
 	report.DataLossUntested: {"○", "#57606a"},
@@ -32,7 +34,7 @@ type scatterDrawing struct {
 	strings.Builder
 	frame, area image.Rectangle // area is the frame without the margins for missing figures
 	spans       [2]span
-	taken       []image.Rectangle // by markers, intervals and labels
+	taken       []image.Rectangle // by markers, intervals, lines and labels
 }
 
 // ScatterSVG draws a chart as an element that is also a whole file.
@@ -45,15 +47,17 @@ func ScatterSVG(s *report.Scatter) template.HTML {
 	d.text(image.Pt(16, 46), inkColour, `font-size="12"`, scatterLegend(s))
 	d.drawAxes()
 
-	var line []string
+	var frontier []image.Point
 	for _, i := range s.Frontier() {
 		at := d.position(s.Points[i])
-		line = append(line, fmt.Sprint(at.X, ",", at.Y))
+		frontier = append(frontier, at)
 		d.add(`<circle cx="%d" cy="%d" r="9" fill="none" stroke="%s" stroke-width="2"/>`, at.X, at.Y, frontierColour)
 	}
-	d.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, strings.Join(line, " "), frontierColour)
+	if hasCurves := d.drawCurves(); !hasCurves { // a line across the curves would look like one of them
+		d.polyline(frontier, frontierColour)
+	}
 
-	// Labels come last, so that they can avoid every marker.
+	// Labels come last, so that they can avoid every marker and line.
 	for _, p := range s.Points {
 		d.drawPoint(p)
 	}
@@ -80,6 +84,43 @@ func (d *scatterDrawing) text(at image.Point, colour, attributes, text string) {
 
 func (d *scatterDrawing) line(from, to image.Point, colour string) {
 	d.add(`<path d="M%d %dL%d %d" stroke="%s"/>`, from.X, from.Y, to.X, to.Y, colour)
+}
+
+// drawCurves joins the points of each curve, and reports whether there are any.
+func (d *scatterDrawing) drawCurves() bool {
+	var names []string
+	curves := map[string][]image.Point{}
+	for _, p := range d.Points {
+		if p.Curve == "" || p.At[0].N == 0 || p.At[1].N == 0 {
+			continue
+		}
+		if curves[p.Curve] == nil {
+			names = append(names, p.Curve)
+		}
+		curves[p.Curve] = append(curves[p.Curve], d.position(p))
+	}
+
+	for i, name := range names {
+		d.polyline(curves[name], curveColours[i%len(curveColours)])
+	}
+	return len(names) > 0
+}
+
+// polyline draws a line through points, and keeps labels away from it.
+func (d *scatterDrawing) polyline(points []image.Point, colour string) {
+	const step = 4 // pixels
+	var corners []string
+	for i, to := range points {
+		corners = append(corners, fmt.Sprint(to.X, ",", to.Y))
+
+		from := points[max(i-1, 0)]
+		steps := int(math.Hypot(float64(to.X-from.X), float64(to.Y-from.Y))) / step
+		for n := range steps {
+			at := from.Add(to.Sub(from).Mul(n).Div(steps))
+			d.taken = append(d.taken, image.Rectangle{at, at}.Inset(-step))
+		}
+	}
+	d.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, strings.Join(corners, " "), colour)
 }
 
 // drawAxes also chooses their spans.
