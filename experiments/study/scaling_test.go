@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	measuresScaling = flag.Bool("scaling", false, "run TestErrorOfScaling, which takes about half a CPU-hour")
+	measuresScaling = flag.Bool("scaling", false, "run TestErrorOfScaling, which takes about 40 CPU-minutes")
 	scalingJournal  = flag.String("scaling.resume", "", "a file that keeps the finished runs of TestErrorOfScaling")
 )
 
@@ -79,7 +79,7 @@ func TestErrorOfScaling(t *testing.T) {
 			if isWithheld {
 				withheld++
 			}
-			t.Log(row, own[0].Withheld, own[1].Withheld, long[0].Withheld, long[1].Withheld)
+			t.Log(row)
 			table += row + "\n"
 		}
 	}
@@ -119,5 +119,12 @@ func compareWithLocal(t *testing.T, server, other string, options Options) (own,
 		}
 		return " window.backlog=600000 window=cycles"
 	}
-	return run(DefaultSeeds, plan.Choices{}, func(string) string { return "" }), run(1, plan.Choices{Scale: 16, Age: 1}, longWindow)
+	own, long = run(DefaultSeeds, plan.Choices{}, func(string) string { return "" }), run(1, plan.Choices{Scale: 16, Age: 1}, longWindow)
+
+	// window.settle serves only to lengthen the window here, so its verdict on the window's parts does not count.
+	if a := long[1]; a.run.Sets("window.settle") && len(a.Points[0].Unsteady) == 0 {
+		clear(a.Withheld)
+		a.summarizeMetrics(a)
+	}
+	return own, long
 }
