@@ -21,15 +21,17 @@ func measuredValues(t *testing.T, params, config string) *setting.Values {
 }
 
 func TestDiskRolesInherit(t *testing.T) {
-	v := measuredValues(t, "", "disk.sync=1ms disk.iops=500 disk.wal.sync=2ms disk.wal.mbps=12.5 disk.data.mbps=100 disk.safekeeper.sync=3ms")
-	for role, want := range map[string][2]int64{
-		"wal": {2, 12_500_000}, "data": {1, 100_000_000}, "safekeeper": {3, 12_500_000},
-		"pageserver": {1, 100_000_000}, "volume": {2, 12_500_000},
+	v := measuredValues(t, "", "disk.sync=1ms disk.iops=500 disk.wal.sync=2ms disk.wal.mbps=12.5 disk.data.mbps=100 "+
+		"disk.storage.sync=4ms disk.storage.mbps=50 disk.safekeeper.sync=3ms")
+	const nvmeIOPS = 38_000 // a storage service inherits nothing from the database server
+	for role, want := range map[string][3]int64{
+		"wal": {2, 12_500_000, 500}, "data": {1, 100_000_000, 500}, "volume": {2, 12_500_000, 500},
+		"safekeeper": {3, 50_000_000, nvmeIOPS}, "pageserver": {4, 50_000_000, nvmeIOPS},
 	} {
 		disk := setting.ReadRole(v, role).Disk
 		assert.Equal(t, time.Duration(want[0])*time.Millisecond, disk.MeanSync(), role)
 		assert.Equal(t, want[1], disk.WriteBytes, role)
-		assert.EqualValues(t, 500, disk.WriteIOPS, role)
+		assert.Equal(t, want[2], disk.WriteIOPS, role)
 	}
 	require.NoError(t, v.Err(setting.Common()))
 
