@@ -79,8 +79,9 @@ func TestWindowWaitsForBackpressure(t *testing.T) {
 	early := studyAtScale(t, server+"lake.ingest-lag=3MiB warmup=0s duration=300ms", 0)
 	assert.Contains(t, strings.Join(early.Summary, " "), "Throughput is too high to last: "+backlog)
 
-	own := measureAlone(t, server+"lake.ingest-lag=3MiB window.backlog=12000", 0)
-	require.Contains(t, own.Metrics, Throughput)
+	// The shard ingests a megabyte at a time, so the window needs more than ten of those.
+	own := measureAlone(t, server+"lake.ingest-lag=3MiB window.backlog=45000", 0)
+	require.Empty(t, own.Withheld[Throughput])
 	assert.Less(t, own.Metrics[Throughput].Median, early.Arms[0].Metrics[Throughput].Median/3)
 
 	assert.Contains(t, measureAlone(t, server+"window.backlog=1000", 0).Withheld[Throughput], backlog)

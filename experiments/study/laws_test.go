@@ -13,7 +13,9 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
@@ -68,9 +70,19 @@ func drawStudy(t *rapid.T, designs []string, without ...string) Study {
 			defaults += " " + key + "=" + drawOne(t, key, strings.Split(values, ",")...)
 		}
 	}
-	_, err = s.AddDefaults(Settings(defaults))
+	_, err = s.AddDefaults(withStorageDisks(sc, Settings(defaults)))
 	require.NoError(t, err)
 	return s
+}
+
+// withStorageDisks moves the limits of the database server's disks to the storage service, if the scenario has one.
+func withStorageDisks(sc experiments.Scenario, settings []faults.KV) []faults.KV {
+	for i, kv := range settings {
+		if key := strings.Replace(kv.Key, "disk.", "disk.storage.", 1); setting.Index(sc.Settings(), key) >= 0 {
+			settings[i].Key = key
+		}
+	}
+	return settings
 }
 
 func runStudy(t *rapid.T, s Study) *Result {
@@ -138,7 +150,7 @@ func TestLawConservation(t *testing.T) {
 		if m.Commits == 0 {
 			t.Skip("a stall has no figures per transaction")
 		}
-		total := func(key string) float64 { return arm.Metrics[key].Median * float64(m.Commits) }
+		total := func(key string) float64 { return arm.Points[0].Metrics[key] * float64(m.Commits) } // the arm may withhold it
 
 		// The slack is for what is under way at the ends of the window.
 		requireClose := func(what string, counted, reported, share, slack float64) {
@@ -184,6 +196,9 @@ func TestLawMonotony(t *testing.T) {
 		upgrade := drawOne(t, "upgrade", Vary("disk.sync", "8ms", "2ms"), Vary("disk.mbps", "20", "80"), Vary("disk.iops", "1000", "4000"),
 			Vary("net.zone", "1ms", "300us"), Vary("net.cross", "4ms", "1ms"), Vary("net.mbit", "100", "1000"), Vary("cores", "0.5", "4"))
 		s := drawStudy(t, allDesigns, upgrade.Name)
+		for _, l := range upgrade.Levels {
+			withStorageDisks(s.Scenario, l.Settings)
+		}
 		s.Factors = []Factor{upgrade}
 
 		// An interval is wrong one time in twenty, so a slowdown must last through more seeds.

@@ -101,7 +101,14 @@ func (m *meter) awaitSustainableSpeed() bool {
 	limitsSpeed := func(b scenario.Backlog) bool { return b.LimitsSpeed }
 
 	limit := m.cycles.transactions + m.Window.BacklogLimit
-	for m.cycles.transactions < limit && m.backlogs.walBytes > 0 && slices.ContainsFunc(m.unsteadyBacklogs(), limitsSpeed) {
+	for grewBefore := false; m.cycles.transactions < limit && m.backlogs.walBytes > 0; {
+		// A server that is far behind takes large batches, so its backlog can fall in one span and still be growing.
+		grew := slices.ContainsFunc(m.unsteadyBacklogs(), limitsSpeed)
+		if !grew && !grewBefore {
+			break
+		}
+
+		grewBefore = grew
 		m.beginSpan()
 		if !m.runUntil(m.World.Now() + m.Window.Duration/spansPerWindow) {
 			return false
