@@ -99,28 +99,26 @@ func combinations(factors []Factor) [][]int {
 	return all
 }
 
-// crossedOptions returns the index of ArmFactor if each of its options runs with several values of other factors, and otherwise -1.
-func (s Study) crossedOptions() int {
-	i := slices.IndexFunc(s.Factors, func(f Factor) bool { return f.Name == ArmFactor && len(f.Levels) > 1 })
-	if i < 0 || len(s.Factors[i].Levels) == len(combinations(s.Factors)) {
-		return -1
+// crossesOptions reports whether the arms are several options that each run with several values.
+func (s Study) crossesOptions() bool {
+	if len(s.Factors) != 1 {
+		return false
 	}
-	return i
+	first, last := s.Factors[0].Levels[0], s.Factors[0].Levels[len(s.Factors[0].Levels)-1]
+	return first.Values != last.Values && first.option() != last.option()
 }
 
 // references returns, for each arm, the index of the arm that it is compared with. That is the first arm,
-// or with crossedOptions the first option at the same values, so that no option is credited with the effect of those.
+// or with crossesOptions the first option at the same values, so that no option is credited with the effect of those.
 func (s Study) references() []int {
-	all, options := combinations(s.Factors), s.crossedOptions()
-	references := make([]int, len(all))
-	if options < 0 {
+	references := make([]int, len(combinations(s.Factors)))
+	if !s.crossesOptions() {
 		return references
 	}
 
-	for i, levels := range all {
-		levels = slices.Clone(levels)
-		levels[options] = 0
-		references[i] = slices.IndexFunc(all, func(other []int) bool { return slices.Equal(other, levels) })
+	levels := s.Factors[0].Levels
+	for i, l := range levels {
+		references[i] = slices.IndexFunc(levels, func(other Level) bool { return other.Values == l.Values })
 	}
 	return references
 }

@@ -77,7 +77,7 @@ func (r *Result) oneSeedNote() string {
 
 // crossedOptionsNote says what the changes in a table refer to, unless that is the first arm.
 func (r *Result) crossedOptionsNote() string {
-	if r.study.crossedOptions() < 0 {
+	if !r.study.crossesOptions() {
 		return ""
 	}
 	return "Changes are from " + r.nameReference() + "."
@@ -85,18 +85,16 @@ func (r *Result) crossedOptionsNote() string {
 
 // nameReference names the arms that the others are compared with.
 func (r *Result) nameReference() string {
-	options := r.study.crossedOptions()
-	if options < 0 {
+	if !r.study.crossesOptions() {
 		return r.Arms[0].Name
 	}
 
-	var others []string
-	for _, f := range r.study.Factors {
-		if f.Name != ArmFactor && len(f.Levels) > 1 {
-			others = append(others, f.Name)
-		}
+	first := r.study.Factors[0].Levels[0]
+	var keys []string
+	for _, kv := range Settings(first.Values) {
+		keys = append(keys, kv.Key)
 	}
-	return r.study.Factors[options].Levels[0].Label + " at equal " + format.List(others)
+	return first.option() + " at equal " + format.List(keys)
 }
 
 // briefServer names the properties of the server that move the figures most.

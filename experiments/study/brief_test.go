@@ -108,13 +108,20 @@ func TestArmsThatDifferInAFurtherRunAreNotIdentical(t *testing.T) {
 }
 
 func TestOptionsAreComparedAtEqualValues(t *testing.T) {
-	options := Factor{Name: ArmFactor, Levels: []Level{{Label: "stock"}, {Label: "delay", Settings: Settings("commit_delay=1000")}}}
+	options := Factor{Name: ArmFactor}
+	for _, option := range []Level{{Label: "stock"}, {Label: "delay", Settings: Settings("commit_delay=1000")}} {
+		for _, values := range []string{" clients=1", " clients=32"} {
+			options.Levels = append(options.Levels, Level{Label: option.Label + values, Values: values, Settings: append(Settings(values), option.Settings...)})
+		}
+	}
 	figures := map[string][]float64{Throughput: {100, 3000, 50, 3600}, Recovery: {100, 200, 300, 400}}
-	r := resultWithFigures(t, "design=local", figures, options, Vary("clients", "1", "32"))
+	r := resultWithFigures(t, "design=local", figures, options)
 
 	require.Contains(t, shortestAnswer(r), "Compared with stock at equal clients, delay clients=32 gains most in throughput (+20%")
-	require.Equal(t, "3,000", briefCell(r, r.Arm("stock", "32"), throughputMetrics[0]))
-	require.Equal(t, "50 -50%", briefCell(r, r.Arm("delay", "1"), throughputMetrics[0]))
+	require.Equal(t, "3,000", briefCell(r, r.Arm("stock clients=32"), throughputMetrics[0]))
+	require.Equal(t, "50 -50%", briefCell(r, r.Arm("delay clients=1"), throughputMetrics[0]))
+
+	require.Contains(t, strings.Join(r.Summary, " "), "Compared with stock clients=32, delay clients=32 raises throughput by 20%")
 
 	chart, err := r.TradeOffChart()
 	require.NoError(t, err)

@@ -116,6 +116,14 @@ func (r *Result) peaks(factor int) string {
 
 // pairs returns each arm with a level of a factor, and the arm that differs only by having its first.
 func (r *Result) pairs(factor, level int) (pairs [][2]*Arm) {
+	if r.study.crossesOptions() {
+		a := r.Arms[level]
+		if a == r.referenceOf(a) || len(a.Points) == 0 || len(r.referenceOf(a).Points) == 0 {
+			return nil
+		}
+		return r.pairWithReference([]*Arm{a})
+	}
+
 	var with, without []*Arm
 	for _, a := range r.Arms {
 		if a.levels[factor] == level {
@@ -148,7 +156,8 @@ func (r *Result) change(factor, level int) string {
 	if effects == "" {
 		return ""
 	}
-	return fmt.Sprintf("Compared with %s, %s %s.", f.nameLevel(f.Levels[0].Label), f.nameLevel(f.Levels[level].Label), effects)
+	from := f.Levels[r.study.references()[level]]
+	return fmt.Sprintf("Compared with %s, %s %s.", f.nameLevel(from.Label), f.nameLevel(f.Levels[level].Label), effects)
 }
 
 // secondaryMetrics returns the metrics besides throughput and WAL volume in which pairs of arms can be compared.

@@ -108,7 +108,7 @@ func (r *Result) leaders() string {
 			change += ", at the price of " + cost
 		}
 		name := r.nameChange(best)
-		if r.study.crossedOptions() >= 0 { // its figure need not be the best of all, because the other values have an effect too
+		if r.study.crossesOptions() { // its figure need not be the best of all, because the other values have an effect too
 			name, most = best.Name, "gains most in "+m.Name
 		}
 		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", name, most, change))

@@ -109,7 +109,7 @@ type Arm struct {
 type Summary struct {
 	stats.Estimate
 	// Difference is this arm minus the first one, seed by seed, in the metric's unit.
-	// If the study varies settings besides ArmFactor, that is the first option with the same values.
+	// If its options run with several Values, that is the first option with the same values.
 	Difference *stats.Estimate `json:"difference,omitempty"`
 	// Change is the change of the median from the first arm's, in percent. It is nil if the first arm measured 0.
 	Change *stats.Estimate `json:"change_percent,omitempty"`

@@ -89,11 +89,16 @@ func (f Factor) nameLevel(label string) string {
 
 // Level is one value of a factor, and what it changes in the study.
 type Level struct {
-	Label    string
+	Label string
+	// Values is the end of Label, such as " clients=32", if the level is an option of ArmFactor that runs with each of several values.
+	Values   string
 	Settings []faults.KV
 	Faults   []faults.Step
 	Scenario *experiments.Scenario // replaces Study.Scenario if not nil
 }
+
+// option returns the name of the level without its Values.
+func (l Level) option() string { return strings.TrimSuffix(l.Label, l.Values) }
 
 // Vary returns a factor that gives a setting each of the values.
 func Vary(key string, values ...string) Factor {

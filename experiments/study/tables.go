@@ -212,7 +212,7 @@ func (r *Result) simulationNotes() []string {
 	}
 	if len(r.Arms) > 1 {
 		reference := "the first arm"
-		if r.study.crossedOptions() >= 0 {
+		if r.study.crossesOptions() {
 			reference = r.nameReference()
 		}
 		legend += " Below each is its change from " + reference + "; ~ marks one that may be noise."

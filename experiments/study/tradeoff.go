@@ -90,8 +90,8 @@ func (r *Result) TradeOffChart() (*report.Scatter, error) {
 	for _, a := range r.Arms {
 		note := a.Verdict.Text + strings.Replace(cmp.Or(inFewerSeeds(axes[1].Key, a), inFewerSeeds(axes[0].Key, a)), " in", ";", 1)
 		point := report.ScatterPoint{Name: a.Name, Note: note, Level: a.riskLevel()}
-		if r.study.crossedOptions() >= 0 {
-			point.Curve = a.Settings[ArmFactor]
+		if r.study.crossesOptions() {
+			point.Curve = r.study.levelsOf(a.levels)[0].option()
 		}
 		c.Points = append(c.Points, point)
 	}

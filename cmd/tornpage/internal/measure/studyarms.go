@@ -66,7 +66,8 @@ func (o *studyOptions) parseArms() (arms []study.Level, err error) {
 				return nil, fmt.Errorf("%s is given twice; either set it or vary it, once", f.Name)
 			}
 			for _, l := range f.Levels {
-				combined = append(combined, study.Level{Label: arm.Label + " " + f.Name + "=" + l.Label, Settings: slices.Concat(arm.Settings, l.Settings)})
+				value := " " + f.Name + "=" + l.Label
+				combined = append(combined, study.Level{Label: arm.Label + value, Values: arm.Values + value, Settings: slices.Concat(arm.Settings, l.Settings)})
 			}
 		}
 		arms = combined
