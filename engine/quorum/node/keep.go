@@ -17,19 +17,26 @@ import (
 // floor, written, and then the log that they cover is given up. It gives way to
 // what comes in (the foreground) until too much is kept.
 func (n *node) keep() error {
-	for {
-		n.rest()
+	for wasInterrupted := false; ; {
+		if !wasInterrupted {
+			n.rest()
+		}
 		n.vouch()
 		if err := n.scrub(); err != nil {
 			return err
 		}
+
+		wasInterrupted = false
 		for _, s := range n.segments {
 			n.coalescing = s
-			if err := n.coalesce(s); err != nil {
+			hasMore, err := n.coalesce(s)
+			if err != nil {
 				return fmt.Errorf("group %d: %w", s.group, err)
 			}
 			n.coalescing = nil
+			wasInterrupted = wasInterrupted || hasMore
 		}
+
 		if n.full() {
 			if err := n.flush(); err != nil {
 				return err
@@ -73,12 +80,12 @@ func (n *node) busy(s *segment) bool {
 }
 
 // coalesce makes a segment's pages as of the floor. Entries at or below it are
-// durable at a quorum and are never annulled.
-func (n *node) coalesce(s *segment) error {
+// durable at a quorum and are never annulled. It reports whether it has stopped early, for a flush.
+func (n *node) coalesce(s *segment) (hasMore bool, err error) {
 	for {
 		count := min(s.after(min(s.floor, s.scl)), n.cfg.Batch)
 		if count == 0 || s.mixed || s.origin != nil || len(s.mending) > 0 || n.busy(s) || n.m.Now() < s.lent || s.staging.frozen {
-			return nil
+			return false, nil
 		}
 		s.making = s.chain[count-1].End() // others run while a page is read
 		for i := range count {
@@ -86,9 +93,9 @@ func (n *node) coalesce(s *segment) error {
 			// lies at or below the floor.
 			switch err := n.settle(s, s.chain[i].Entry); {
 			case errors.Is(err, blocks.ErrDamaged):
-				return nil // until a peer has helped
+				return false, nil // until a peer has helped
 			case err != nil:
-				return err
+				return false, err
 			}
 		}
 		last := s.chain[count-1]
@@ -99,6 +106,11 @@ func (n *node) coalesce(s *segment) error {
 		s.memory.forget(s.past.gone)
 		n.m.Mark("quorum.coalesced")
 		n.m.Pay()
+
+		// Dirty pages cannot be evicted, so the cache would grow with every step of the floor.
+		if n.pages.Dirty() >= n.cfg.Dirty {
+			return s.due(), nil
+		}
 	}
 }
 
