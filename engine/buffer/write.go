@@ -15,7 +15,7 @@ func (p *Pool) Dirty(buf []page.ID) []page.ID {
 	p.asked++
 	from := len(buf)
 	for i := range p.frames {
-		if f := &p.frames[i]; f.mapped && (f.dirty || f.writing) {
+		if f := &p.frames[i]; f.isUnwritten() {
 			buf = append(buf, f.id)
 		}
 	}
@@ -26,12 +26,14 @@ func (p *Pool) Dirty(buf []page.ID) []page.ID {
 // DirtyCount returns how many pages Dirty would list. It begins no checkpoint.
 func (p *Pool) DirtyCount() (n int) {
 	for i := range p.frames {
-		if f := &p.frames[i]; f.mapped && (f.dirty || f.writing) {
+		if p.frames[i].isUnwritten() {
 			n++
 		}
 	}
 	return n
 }
+
+func (f *Frame) isUnwritten() bool { return f.mapped && (f.dirty || f.writing) }
 
 // Checkpoints counts those that storage has begun: the calls of Dirty.
 func (p *Pool) Checkpoints() uint64 { return p.asked }
