@@ -20,12 +20,16 @@ var (
 	scalingJournal  = flag.String("scaling.resume", "", "a file that keeps the finished runs of TestErrorOfScaling")
 )
 
-// scalingServers were fixed before any of their long runs was made. The first is small-vm, whose data fits in
-// its memory. The second has 1 GB of data and 768 MiB of memory.
-var scalingServers = []struct{ name, settings string }{
-	{"`tpcb` on `small-vm`", "workload=tpcb keys=10000000 disk.profile=gp3 disk.mbps=81.25 pool.pages=131072 disk.cache=327680"},
+const allComparisons = "design=doublewrite design=streaming design=mirrored design=quorum design=lake fpw=off"
+
+// scalingServers were each fixed before any of their long runs was made. The first is small-vm, whose data fits in
+// its memory. The second has 1 GB of data and 768 MiB of memory. No rule of scaling was adjusted on the third.
+var scalingServers = []struct{ name, settings, comparisons string }{
+	{"`tpcb` on `small-vm`", "workload=tpcb keys=10000000 disk.profile=gp3 disk.mbps=81.25 pool.pages=131072 disk.cache=327680", allComparisons},
 	{"`sysbench` on a SATA SSD", "workload=sysbench sysbench.mode=write-only sysbench.dist=uniform keys=4000000 " +
-		"disk.profile=sata-ssd pool.pages=32768 disk.cache=65536"},
+		"disk.profile=sata-ssd pool.pages=32768 disk.cache=65536", allComparisons},
+	{"Index updates on io2", "workload=sysbench sysbench.mode=update-index sysbench.dist=uniform keys=6000000 " +
+		"disk.profile=io2 pool.pages=98304 disk.cache=196608", "design=quorum design=lake fpw=off"},
 }
 
 const scalingCommon = " cores=2 clients=16 disk.layout=shared checksums=off checkpoint.bytes=2144MiB"
@@ -40,7 +44,6 @@ func TestErrorOfScaling(t *testing.T) {
 		t.Skip("needs -scaling")
 	}
 	const tolerance, mostWithheld = 0.15, 2
-	others := strings.Fields("design=doublewrite design=streaming design=mirrored design=quorum design=lake fpw=off")
 
 	options := Options{Journal: &resume.Journal{}} // the comparisons share the runs of local
 	if *scalingJournal != "" {
@@ -57,7 +60,7 @@ func TestErrorOfScaling(t *testing.T) {
 	table += "\n|---|---|--:|" + strings.Repeat("--:|", 3*len(scalingMetrics)) + "\n"
 
 	for _, server := range scalingServers {
-		for _, other := range others {
+		for _, other := range strings.Fields(server.comparisons) {
 			own, long := compareWithLocal(t, server.settings, other, options)
 			row := fmt.Sprintf("| %s | `%s` | %.0f, %.0f |", server.name, other, own[0].Scale, own[1].Scale)
 

@@ -78,7 +78,7 @@ func countAimedTears(r *run.Result) int {
 // inOneWindow returns a measured plan in which faults can strike from the first transaction on, since they
 // act only within the window.
 func inOneWindow(p faults.Plan, length time.Duration) faults.Plan {
-	const window = "window=fixed window.settle=0 window.backlog=0 warmup=0s warmup.transactions=0 duration=%dms"
+	const window = "window=fixed window.settle=0 window.backlog=0 warmup=0s warmup.transactions=0 warmup.limit=0 duration=%dms"
 	p.Params = faults.WithValues(p.Params, Settings(fmt.Sprintf(window, 2*length.Milliseconds()))...) // restarts take time too
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.stop-loop", Value: "on"})
 	return p

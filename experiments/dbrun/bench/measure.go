@@ -221,7 +221,8 @@ func (m *meter) ageTables() bool {
 		m.Revive()
 	}
 
-	for began := m.World.Now(); m.cycles.transactions < m.Window.WarmupTransactions; {
+	vacuums := firstVacuums{}
+	for began := m.World.Now(); m.awaitsFirstVacuum(vacuums) || m.cycles.transactions < m.Window.WarmupTransactions; {
 		if m.World.Now() > max(began, m.cycles.completedAt)+longestStall {
 			break
 		}

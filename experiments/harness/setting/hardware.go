@@ -205,6 +205,7 @@ type Window struct {
 	ClientsOnWriter  bool   // clients run on the writer's machine and use its cores
 	// WarmupTransactions run before Warmup begins, so that tables have the same age at any throughput.
 	WarmupTransactions uint64
+	WarmupLimit        uint64 // transactions up to which that part goes on until a table's first vacuum
 	Vacuumed           bool // the bulk load ends with a vacuum of every table
 	SpreadVacuum       bool // tables that only get inserts are vacuumed as each cycle begins
 }
@@ -234,6 +235,8 @@ func ReadWindow(v *Values) Window {
 		ClientsOnWriter: param("client.machine", "where the clients run; own: on machines of their own; writer: on the writer's cores").
 			Choice("own", "own", "writer") == "writer",
 		WarmupTransactions: uint64(param("warmup.transactions", "transactions that run before the time of warmup begins").Int(0, 0, 1<<40)),
+		WarmupLimit: uint64(param("warmup.limit", "transactions up to which the warm-up goes on until the tables' first vacuums; "+
+			"0: it does not; a study chooses it").Int(0, 0, 1<<40)),
 		Vacuumed: v.Param("load.vacuum", "vacuum the tables after their load; off: rows are as INSERT or sql.init left them, "+
 			"so their first reads set hint bits").In(Measured).Bool(true),
 		SpreadVacuum: param("vacuum.spread", "vacuum the tables that only get inserts as each checkpoint cycle begins, "+

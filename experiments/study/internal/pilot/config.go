@@ -21,7 +21,7 @@ type Config struct {
 	Plan     faults.Plan
 }
 
-var ignored = strings.Fields("window window.limit window.backlog checkpoint.records fpw.toggle prewarm verify disk.size redo.pages lake.probe lake.wal-burst lake.ingest-lag lake.flush-lag")
+var ignored = strings.Fields("window window.limit window.backlog warmup.limit checkpoint.records fpw.toggle prewarm verify disk.size redo.pages lake.probe lake.wal-burst lake.ingest-lag lake.flush-lag")
 
 // sizeLimits are the largest values of the settings that only an estimate can exceed.
 var sizeLimits = map[string]int64{

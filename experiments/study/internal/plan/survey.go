@@ -20,7 +20,7 @@ func newSurvey(c describe.Config, scale float64, window time.Duration, warmupTra
 	for _, kv := range describe.Settings("checkpoint.time=0s checkpoint.bytes=0 checkpoint.records=0 window=fixed warmup=0s") {
 		c.Set(kv.Key, kv.Value)
 	}
-	for _, key := range []string{"window.settle", "window.backlog"} {
+	for _, key := range []string{"window.settle", "window.backlog", "warmup.limit"} {
 		if c.Sets(key) {
 			c.Set(key, "0")
 		}

@@ -107,6 +107,11 @@ func (r *Run) chooseWarmup(servers []describe.Server, steady bool, age float64) 
 
 	r.Set("warmup", "0s")
 	r.Set(describe.AgeKey, fmt.Sprintf("%.0f", writes/l.WriteShare))
+
+	const mostAges = 8
+	if limit := min(mostAges*l.AgeingWrites()/r.Scale, mostAgeingStatements/l.Statements); steady && limit > writes {
+		r.SetDefault("warmup.limit", fmt.Sprintf("%.0f", limit/l.WriteShare))
+	}
 }
 
 // DriftWrites returns the longest affordable warm-up if the data would grow by a third in it, and otherwise 0.
