@@ -31,7 +31,7 @@ func TestMergeEqualsOneMachine(t *testing.T) {
 		"failures":     {"hunt local/register --seeds 16 --set fpw=off --set checksums=off --shrink 0", " --shrink 0", app.ExitViolation},
 		"study": {"study local/tpcb --vary fpw=on,off --seeds 2 --crashes 1 --set keys=500 --set pool.pages=64 --set redo.pages=64 " +
 			"--set wal.segment=1MiB --warmup 0s --duration 10ms", " --html report", app.ExitClean},
-		"claims": {"claims aurora-standby-writes --short --sensitivity", " --html report", app.ExitClean},
+		"claims": {"claims aurora-replica-writes --short --sensitivity", " --html report", app.ExitClean},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "claims" {

@@ -73,6 +73,12 @@ func (s Study) newSetup() (describe.Setup, error) {
 	}
 	setup, err := describe.NewSetup(inputs, s.Server.file(), s.Estimate)
 
+	if by := s.ScaledDown; by.Sizes > 0 {
+		for i, server := range setup.Servers {
+			setup.Servers[i].Config = server.WithDefaultsDivided(by.Sizes, by.Times)
+		}
+	}
+
 	// Plans identify bulk loads and stored results.
 	for i, a := range setup.Servers {
 		for j, b := range setup.Servers[:i] {

@@ -53,6 +53,10 @@ type Study struct {
 	// Axes names the two metrics of the trade-off chart, by key or by name. If nil, they are WAL volume and recovery time.
 	Axes []string
 
+	// ScaledDown says that Settings describe a server which the caller has scaled down, and measures for a duration of its own.
+	// The scaled settings that it leaves at their defaults are then divided too.
+	ScaledDown Divisors
+
 	// Estimate predicts throughput and WAL volume with an analytic model instead of
 	// simulating the arms, so that they may be of any size. Each arm then has one point.
 	Estimate bool
@@ -69,6 +73,10 @@ type Study struct {
 	// simulated and under which no verdict on risk holds. Every output then says so.
 	VoidedBy []string
 }
+
+// Divisors are the factors by which a server's sizes and its intervals are divided. They differ if
+// the server also has fewer cores and slower disks, and so takes longer to go through its data.
+type Divisors struct{ Sizes, Times float64 }
 
 // Factor is one dimension of a study.
 type Factor struct {

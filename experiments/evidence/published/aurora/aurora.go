@@ -69,7 +69,8 @@ func auroraParts(job compare.Job) (parts []part, names []string) {
 			changed := assumedSetup(z)
 			v.change(&changed)
 			for _, p := range changed.benchmarks() {
-				if p.Seeds, p.variant = 1, v.label; p.name != recoveryCase || v.label != fpwOff.label {
+				isSkipped := p.name == fullSize+errorsCase || p.name == recoveryCase && v.label == fpwOff.label
+				if p.Seeds, p.variant = 1, v.label; !isSkipped {
 					parts = append(parts, p)
 				}
 			}

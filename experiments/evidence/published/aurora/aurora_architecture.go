@@ -14,16 +14,13 @@ import (
 
 func (z scale) trafficPart() part {
 	const multiAZ = "Multi-AZ"
-	p := newPart("traffic", z.sysbenchData(10, 150_000)+fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%d warmup=300ms duration=900ms", z.share(1280), 2500*z),
-		storages(claim.Level(multiAZ, "design=mirrored disk.profile=nvme "+z.checkpoints(assumedSetup(z).distanceGB)), claim.Level(aurora, "design=quorum "+z.segments())))
+	p := z.newPart("traffic", z.sysbenchData(10, 150_000)+fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%d warmup=300ms duration=900ms", z.share(1280), 2500*z),
+		storages(claim.Level(multiAZ, "design=mirrored disk.profile=nvme "+z.checkpoints(assumedSetup(z).distanceGB)), claim.Level(aurora, "design=quorum")))
 	total, _ := traffic(allStorage, 1)
 	sent, _ := traffic(toStorage, 1)
 	p.Metrics, p.shown = []study.Metric{total, sent}, []study.Metric{total, sent, walBytes, throughput}
 	p.evaluate = func(r *study.Result) estimates {
-		return estimates{
-			"traffic":    r.Arm(multiAZ).Ratio(r.Arm(aurora), total.Key),
-			"log-copies": stats.Ratio(r.Arm(aurora).Samples(sent.Key), r.Arm(aurora).Samples(study.WALBytes)),
-		}
+		return estimates{"traffic": r.Arm(multiAZ).Ratio(r.Arm(aurora), total.Key)}
 	}
 	return p
 }
@@ -58,10 +55,7 @@ func (z scale) standbyPart() part {
 	}}
 	p.measure(share)
 	p.evaluate = func(r *study.Result) estimates {
-		return estimates{
-			"standby-writes": r.Arm("streaming").Metrics[share.Key].Estimate,
-			"replica-writes": r.Arm(aurora).Metrics["disk writes"].Estimate,
-		}
+		return estimates{"replica-writes": r.Arm(aurora).Metrics["disk writes"].Estimate}
 	}
 	return p
 }
@@ -79,7 +73,7 @@ func (z scale) commitPart() part {
 	p := newPart("commit", z.transfers()+"design=quorum workload=bank quorum.dirty=8 quorum.log-file=1MiB", storages(
 		claim.Level(healthy, z.paced()), claim.Level(alone, "clients=1 rate=200"), slow(slowPages, "pages"), slow("slow log disks", "hotlog"),
 		claim.Level(lostZone, z.paced(), "at 0s zone b down")))
-	p.shown = []study.Metric{commitP50, commitP99, throughput, {Key: study.DiskBytes, Name: "disk writes", Unit: "bytes/txn"}}
+	p.shown = []study.Metric{commitP50, commitP99, throughput}
 	p.evaluate = func(r *study.Result) estimates {
 		return estimates{
 			"group-commit": r.Arm(alone).Ratio(r.Arm(healthy), study.CommitP50),

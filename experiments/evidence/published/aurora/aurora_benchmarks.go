@@ -31,7 +31,7 @@ const postgresMillis, quorumMillis, pgbenchMillis = 1500, 1000, 8000
 
 // benchmarks returns the parts that repeat the slides' measurements.
 func (s setup) benchmarks() []part {
-	return []part{s.pgbenchPart(), s.sysbenchPart(), s.responsePart(), s.smallPart(), s.largePart(), s.loadPart(), s.recoveryPart()}
+	return []part{s.pgbenchPart(), s.sysbenchPart(), s.responsePart(), s.smallPart(), s.largePart(), s.errorsPart(), s.loadPart(), s.recoveryPart()}
 }
 
 func (z scale) parts(short bool) []part {
@@ -75,7 +75,7 @@ func (z scale) writeRate(a *study.Arm) stats.Estimate {
 }
 
 func (s setup) pgbenchPart() part {
-	p := newPart(fullSize+"pgbench", "workload=tpcb "+s.pgbenchData()+s.machine(s.scale),
+	p := s.newPart(fullSize+"pgbench", "workload=tpcb "+s.pgbenchData()+s.machine(s.scale),
 		storages(s.onPostgres(postgres, 512, s.distanceGB, pgbenchMillis), s.onQuorum(aurora, 1280, pgbenchMillis)))
 	p.shown, p.details = append(p.shown, jitter), addTimeSeries
 	p.evaluate = func(r *study.Result) estimates {
@@ -89,7 +89,7 @@ func (s setup) pgbenchPart() part {
 
 // sysbenchOn returns a part that runs sysbench on one of the published data sizes.
 func (s setup) sysbenchOn(name string, gigabytes, rowsPerTable float64, levels ...study.Level) part {
-	return newPart(fullSize+name, s.sysbenchData(gigabytes, rowsPerTable)+s.machine(s.scale)+"sysbench.dist="+s.distribution, storages(levels...))
+	return s.newPart(fullSize+name, s.sysbenchData(gigabytes, rowsPerTable)+s.machine(s.scale)+"sysbench.dist="+s.distribution, storages(levels...))
 }
 
 func (s setup) bothStorages() []study.Level {
@@ -143,9 +143,6 @@ func (s setup) smallPart() part {
 	}
 
 	p := s.sysbenchOn("sizes, 10 GiB", 10, 150_000, levels...)
-	aborts := study.Metric{Key: "aborts_per_1000", Name: "aborts", Unit: "per 1,000",
-		Value: func(m *bench.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
-	p.measure(aborts)
 	p.details = func(r *study.Result, report *compare.Report) {
 		achieved := study.Metric{Key: study.CheckpointDistance, Name: "achieved distance", Unit: "MiB"}
 		report.ClaimTables = append(report.ClaimTables, r.Table("sysbench on 10 GiB, in the scaled machine's units", throughput, walBytes, achieved))
@@ -155,7 +152,6 @@ func (s setup) smallPart() part {
 		return estimates{
 			"10gb":            speedup(r.Arm(aurora), r.Arm(postgres)),
 			"sustained":       s.writeRate(r.Arm(sustained)),
-			"errors":          r.Arm(sustained).Metrics[aborts.Key].Estimate,
 			"checkpoint-2gb":  s.writeRate(short),
 			"checkpoint-8gb":  speedup(medium, short),
 			"checkpoint-12gb": speedup(long, short),
@@ -173,6 +169,22 @@ func (s setup) largePart() part {
 	return p
 }
 
+// errorsPart counts the conflicts of the sustained run, on the rows that its slide gives. Conflicts grow
+// with the clients for each row, so the count is divided by how many more of those the scaled machine has.
+func (s setup) errorsPart() part {
+	const errorsMillis, excessClients = 8000, dataDivisor / publishedCores // about a hundred conflicts in each run
+	p := s.sysbenchOn(errorsCase, 2, 25_000, s.onQuorum(aurora, 3076, errorsMillis))
+	aborts := study.Metric{Key: "aborts_per_1000", Name: "aborts", Unit: "per 1,000",
+		Value: func(m *bench.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
+	p.measure(aborts)
+	p.evaluate = func(r *study.Result) estimates {
+		return estimates{errorsCase: r.Arm(aurora).Metrics[aborts.Key].Map(times(1.0 / excessClients))}
+	}
+	return p
+}
+
+const errorsCase = "errors"
+
 const recoveryCase = "recovery"
 
 // recoveryPart times PostgreSQL's recovery, with the whole disk, because one process replays the WAL.
@@ -183,7 +195,7 @@ func (s setup) recoveryPart() part {
 	small, large := s.scale, 4*s.scale
 	var levels []study.Level
 	for _, gb := range publishedDistances {
-		levels = append(levels, crashAt(small, gb, s.crashMark), crashAt(large, gb, s.crashMark))
+		levels = append(levels, crashAt(small, gb, s.crash), crashAt(large, gb, s.crash))
 	}
 
 	p := newPart(recoveryCase, "", storages(levels...))
@@ -206,18 +218,18 @@ func (s setup) recoveryPart() part {
 	return p
 }
 
-// crashAt returns a level in which PostgreSQL loses power at a mark of its second checkpoint.
+// crashAt returns a level in which PostgreSQL crashes by a step of a plan.
 //
 // It takes no variant's inputs, with which it might not reach that checkpoint within the window. The clients are
 // paced, because at full load with the whole disk they would leave the checkpointer too little CPU to keep its distance.
-func crashAt(z scale, distanceGB float64, mark string) study.Level {
+func crashAt(z scale, distanceGB float64, crash string) study.Level {
 	s := assumedSetup(z)
 	load := fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%.0f warmup=10ms duration=%.0fms",
 		s.share(s.clients), 500*cpuSpeed*float64(z), 400*distanceGB/cpuSpeed)
 	settings := s.sysbenchData(10, 150_000) + s.machine(publishedCores) + s.volumes(publishedCores, distanceGB) + load
 
 	label := fmt.Sprintf("%g GB checkpoints, 1/%d of the size", distanceGB, dataDivisor/z)
-	l := claim.Level(label, settings, "after 2 "+mark+" for 1ms power-off db-m")
+	l := claim.Level(label, settings, crash)
 	l.Scenario = new(must(experiments.Compose(timeOpening(local.Design()), sysbench.Workload())))
 	return l
 }
@@ -235,11 +247,11 @@ var loadTime = observed("load time", "load", 100)
 
 // loadPart gives its one session the whole disk and network. Its vacuum does not pause, as is PostgreSQL's default for the statement.
 func (s setup) loadPart() part {
-	both := storages(claim.Level(postgres, s.volumes(publishedCores, s.distanceGB)), claim.Level(aurora, s.segments()))
+	both := storages(claim.Level(postgres, s.volumes(publishedCores, s.distanceGB)), claim.Level(aurora, ""))
 	for i, d := range []scenario.Design{local.Design(), quorum.Design()} {
 		both.Levels[i].Scenario = new(must(experiments.Compose(d, timedLoad())))
 	}
-	p := newPart("load", s.pgbenchData()+s.machine(publishedCores)+fmt.Sprintf("vacuum.delay=0s clients=1 warmup=0s duration=%ds", 2*s.scale), both)
+	p := s.newPart("load", s.pgbenchData()+s.machine(publishedCores)+fmt.Sprintf("vacuum.delay=0s clients=1 warmup=0s duration=%ds", 2*s.scale), both)
 	p.shown = nil
 	p.measure(loadTime, study.Metric{Key: "cpu_ms", Name: "the writer's CPU time", Unit: "ms", Value: s.writerCPUMillis})
 	p.details = func(r *study.Result, report *compare.Report) {

@@ -10,7 +10,7 @@ import (
 const (
 	machineSetup   = " 64 vCPUs; PostgreSQL in one zone on EBS with 45,000 IOPS."
 	machineScaling = "The machine divided by 32: two cores at the fitted speed, and that share of the clients, the disk and the network. " +
-		"Data and checkpoint distance are divided by 1,024. Repeated at twice the scale, and with other values of each input that the slides omit."
+		"Data, checkpoint distance and every other scaled size are divided by 1,024. Autovacuum is off on both sides. Repeated at twice the scale, and with other values of each input that the slides omit."
 	transferScaling = "1,000 bank transfers a second per core, on two cores (short form: one). Repeated with twice the cores."
 )
 
@@ -47,9 +47,8 @@ func measuredBy(part, setup, scaling string, claims ...compare.Claim) []compare.
 }
 
 var (
-	predicted = claim.Predicted
 	// The benchmarks share one fitted input. The range of each figure covers the assumed ones.
-	fromTheFit = claim.PredictedFrom(fittedInput, "assumed: checkpoint distance, EBS speed, clients, key distribution")
+	fromTheFit = claim.PredictedFrom(fittedInput, "assumed: checkpoint distance, EBS speed, clients, key distribution, protocol, WAL compression")
 	timers     = claim.NotTestable("The figure reflects timers and process starts, which AWS does not publish and the testbed does not model.")
 )
 
@@ -95,9 +94,11 @@ func throughputClaims() []compare.Claim {
 			ratio("100gb", 82_714.0/27_491, "On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", diskBound))...),
 		simulated("sizes", "sysbench write-only on 10 GiB with 3,076 clients.",
 			claim.Fitted("CPU speed")(absolute("sustained", sustainedWrites, perSecond, "Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.",
-				"The writer's CPU is the limit. Its fitted speed also stands for contention among 64 hyperthreads of 2016, which is not modelled.")),
-			absolute("errors", 10.95/30.04473, "per 1,000", "The sustained run ignores 10.95 errors a second, here counted per 1,000 commits.",
-				"Conflicts grow with the clients per row, of which the scaled setup has 32 times as many.")),
+				"The writer's CPU is the limit. Its fitted speed also stands for contention among 64 hyperthreads of 2016, which is not modelled."))),
+		simulated(errorsCase, "sysbench write-only with 3,076 clients, on 250 tables of \"25,00\" rows.",
+			claim.Fitted("assumed: 25,000 rows in each table")(absolute("errors", 10.95/30.04473, "per 1,000",
+				"The sustained run ignores 10.95 errors a second, here counted per 1,000 commits.",
+				"Conflicts grow with the clients per row. The scaled setup has 32 times as many, so its count is divided by 32."))),
 		simulated("sizes", "sysbench write-only on 10 GiB.", claim.OneMeasurement("checkpoints",
 			absolute("checkpoint-2gb", 16_075, perSecond, "PostgreSQL makes 16,075 writes a second with 2.1 GB checkpoints.", shortGap),
 			ratio("checkpoint-8gb", 32_765.0/16_075, "PostgreSQL makes 32,765 writes a second with 8.3 GB checkpoints, and 16,075 with 2.1 GB.", shortGap),
@@ -109,7 +110,7 @@ func throughputClaims() []compare.Claim {
 // benchmarkClaims time the work of one process, which gets the whole disk and network.
 func benchmarkClaims() []compare.Claim {
 	const redo = "Replay grows with the WAL since the last checkpoint, but reading and flushing the data does not."
-	byCrash := claim.PredictedFrom(fittedInput, "assumed: moment of the crash, EBS speed, key distribution")
+	byCrash := claim.PredictedFrom(fittedInput, "assumed: kind and moment of the crash, EBS speed, key distribution")
 	processStart := claim.NotTestable("Most of Aurora's recovery is probably the start of a process, which is not simulated.")
 	return slices.Concat(
 		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The tables and indexes divided by 1,024, and loaded inside the server: "+
@@ -118,7 +119,7 @@ func benchmarkClaims() []compare.Claim {
 				"One session's CPU limits both sides, because the load leaves the disk room. The slides do not say where PostgreSQL spent its time."))),
 		measuredBy("recovery", "sysbench write-only on 10 GiB."+machineSetup,
 			"Data and distances divided by 1,024 and by 256. The line through both recovery times is extended to the full size, so that no fixed cost is scaled up. "+
-				"PostgreSQL crashes under a paced load, just before a checkpoint completes.",
+				"PostgreSQL is killed under a paced load, as a checkpoint completes, and so replays about one distance.",
 			claim.OneMeasurement("recovery",
 				byCrash(absolute("redo-2gb", 13, "s", "PostgreSQL recovers in 13 s with 2.1 GB checkpoints.", redo)),
 				byCrash(ratio("redo-8gb", 52.0/13, "PostgreSQL recovers in 52 s with 8.3 GB checkpoints, and in 13 s with 2.1 GB.", redo)),
@@ -132,6 +133,7 @@ func benchmarkClaims() []compare.Claim {
 
 func architectureClaims() []compare.Claim {
 	const diagram = "A diagram, without a workload."
+	const diagramLabel = "The figure is the label of a diagram, and no measurement of bytes."
 	modelled := claim.ByConstruction(absolute("loss-rate", 1000*auroraGroup(acceleratedMTTF).ZoneLoss(1), "per 1,000",
 		"A destroyed zone loses data only if two other copies are under repair.",
 		"The reference is the closed-form model at an MTTF of 300 s and repairs of 10 s; AWS publishes no rate."))
@@ -144,12 +146,10 @@ func architectureClaims() []compare.Claim {
 			timers(fromSlides(claim.Between("failover-detection", 15, 20, "s", "The first phase takes 15 to 20 s (read as failure detection)."), "")),
 			timers(fromSlides(claim.Between("failover-recovery", 3, 10, "s", "The second takes 3 to 10 s (read as the rest, for a replica-aware client)."), ""))),
 		measuredBy("traffic", diagram+" The baseline is RDS Multi-AZ.", "The scaled 10 GiB sysbench data at 2,500 transactions a second per core; bytes between servers, without replicas.",
-			claim.Fitted("workload", "checkpoint distance")(ratio("traffic", 9, "Network traffic is a ninth of that of Multi-AZ.", "Mirrored traffic follows the pages dirtied per checkpoint, for which the slide names no workload. Quorum traffic is six copies of the WAL with framing.")),
-			predicted(absolute("log-copies", 6, "copies", "The writer sends its log six times.", "The slide counts copies, and this figure counts bytes. Each record also carries back links, and each message a header."))),
+			claim.Fitted("workload", "checkpoint distance")(ratio("traffic", 9, "Network traffic is a ninth of that of Multi-AZ.", "Mirrored traffic follows the pages dirtied per checkpoint, for which the slide names no workload. Quorum traffic is six copies of the WAL with framing."))),
 		measuredBy("lag", "Not stated.", transferScaling+" The p99 from durable to visible, over 15 replicas.",
 			claim.Fitted("network latency")(fromSlides(claim.Between("replica-lag", 0, 10, "ms", "Up to 15 replicas lag by single-digit milliseconds (under 25 ms in the roadmap)."), ""))),
 		measuredBy("standby", diagram+" The baseline is streaming replication.", transferScaling,
-			predicted(ratio("standby-writes", 1, "A PostgreSQL standby has the same write load as its primary (70% of each).", "The slide labels a diagram, and this figure counts bytes. Both apply every record, but the primary rewrites a whole WAL block at each commit and zeroes new segments, while the standby writes the WAL once.")),
 			claim.ByConstruction(absolute("replica-writes", 0, "bytes/txn", "An Aurora replica writes nothing to storage.", "This holds by construction: a replica has no disk."))),
 		measuredBy("commit", diagram, transferScaling,
 			claim.ByConstruction(ratio("group-commit", 1, "Group commit has no timer (read as: a lone commit takes as long as one under load).", "")),
@@ -159,6 +159,8 @@ func architectureClaims() []compare.Claim {
 			"The engine loses the disks of one zone and of each subset of the other nodes. A Monte Carlo simulation of failures and repairs samples those outcomes.",
 			claim.ByConstruction(absolute("durability", 3, "copies", "Data survives the loss of a zone and one more copy.", "")), modelled),
 		[]compare.Claim{
+			untestable("log-copies", "The writer sends its log six times.", diagramLabel),
+			untestable("standby-writes", "A PostgreSQL standby has the same write load as its primary (70% of each).", diagramLabel),
 			untestable("64tb", "A volume grows to 64 TB.", "That is too much data to simulate."),
 			untestable("s3", "Backups in S3 have eleven nines of durability.", "The redundancy inside the object store is not modelled."),
 		})

@@ -42,12 +42,15 @@ func (z scale) writer(gigabytes float64) string {
 }
 
 func (z scale) checkpoints(gigabytes float64) string {
-	return fmt.Sprintf("checkpoint.bytes=%d checkpoint.lag=0s wal.segment=%dMiB wal.kept=10 redo.pages=%d ", z.data(gigabytes*1e9), z, 2048*z)
+	return fmt.Sprintf("checkpoint.bytes=%d checkpoint.time=0s checkpoint.lag=0s wal.segment=%dMiB wal.kept=10 redo.pages=%d ", z.data(gigabytes*1e9), z, 2048*z)
 }
 
-// segments gives storage nodes local SSDs.
-func (z scale) segments() string {
-	return fmt.Sprintf("disk.profile=nvme quorum.log-file=%dMiB ", z)
+// newPart returns a study of the scaled machine. Its data is smaller than its cores and disks, so its intervals shrink less than its sizes.
+// No window is long enough for a cycle of autovacuum, which is therefore off on both sides.
+func (z scale) newPart(name, settings string, factors ...study.Factor) part {
+	p := newPart(name, "vacuum.nap=0s "+settings, factors...)
+	p.ScaledDown = study.Divisors{Sizes: dataDivisor / float64(z), Times: publishedCores / float64(z)}
+	return p
 }
 
 func (z scale) sysbenchData(gigabytes, rowsPerTable float64) string {
@@ -70,7 +73,8 @@ type setup struct {
 	diskProfile  string // gives the volumes' latency
 	distribution string // of sysbench's keys
 	clients      int    // of sysbench
-	crashMark    string // the moment of the crash, in the second checkpoint
+	crash        string // a step of a plan, in the second checkpoint
+	protocol     string // sql.protocol
 	fpw          string // settings
 }
 
@@ -78,12 +82,14 @@ type setup struct {
 func assumedSetup(z scale) setup {
 	return setup{
 		scale:      z,
-		distanceGB: 12.5,                       // the largest that the slides name
-		volumeMBps: 960,                        // the limit of three io1 volumes in 2017
-		clients:    1280,                       // Aurora's best on pgbench
-		crashMark:  "checkpoint.pages-written", // leaves the most WAL to replay
+		distanceGB: 12.5, // the largest that the slides name
+		volumeMBps: 960,  // the limit of three io1 volumes in 2017
+		clients:    1280, // Aurora's best on pgbench
 
-		diskProfile: "gp3", distribution: "uniform", fpw: "fpw=on",
+		// The slides' times grow by 6 to 8 s for each GB, as if each recovery replayed one distance.
+		crash: "after 2 checkpoint.done for 1ms kill db",
+
+		diskProfile: "gp3", protocol: "simple", distribution: "uniform", fpw: "fpw=on",
 	}
 }
 
@@ -100,11 +106,14 @@ var (
 		{"2.1 GB checkpoints", func(s *setup) { s.distanceGB = 2.1 }},
 		{"25 GB checkpoints", func(s *setup) { s.distanceGB = 25 }},
 		{"1,250 MB/s", func(s *setup) { s.volumeMBps = 1250 }}, // the limit of the instance
+		{"one volume", func(s *setup) { s.volumeMBps = 320 }},
+		{"prepared statements", func(s *setup) { s.protocol = "prepared" }},
+		{"WAL compression", func(s *setup) { s.fpw = "fpw=on wal.compression=pglz" }},
 		{"io2 latency", func(s *setup) { s.diskProfile = "io2" }},
 		{"skewed keys", func(s *setup) { s.distribution = "special" }}, // sysbench's default
 		{"512 clients", func(s *setup) { s.clients = 512 }},
 		{"3,076 clients", func(s *setup) { s.clients = 3076 }},
-		{"crash after a checkpoint", func(s *setup) { s.crashMark = "checkpoint.done" }},
+		{"power cut late in a checkpoint", func(s *setup) { s.crash = "after 2 checkpoint.pages-written for 1ms power-off db-m" }}, // leaves the most WAL
 	}
 	fpwOff = variant{"FPW off", func(s *setup) { s.fpw = "fpw=off disk.sector=8KiB" }} // the run's final power cut must tear no page
 )
@@ -116,9 +125,9 @@ func (s setup) volumes(cores scale, distanceGB float64) string {
 		s.fpw, s.diskProfile, iops, cores.share(s.volumeMBps))
 }
 
-// machine returns what both systems share. Neither client prepares its statements, and PostgreSQL 9.6 has no checksums by default.
+// machine returns what both systems share. PostgreSQL 9.6 has no checksums by default.
 func (s setup) machine(cores scale) string {
-	return fmt.Sprintf("sql.protocol=simple checksums=off cpu.compute.speed=%g net.mbit=%d ", cpuSpeed, cores.share(publishedMbit))
+	return fmt.Sprintf("sql.protocol=%s checksums=off cpu.compute.speed=%g net.mbit=%d ", s.protocol, cpuSpeed, cores.share(publishedMbit))
 }
 
 // window returns the settings for a warm-up and a window in milliseconds.
@@ -135,5 +144,5 @@ func (s setup) onPostgres(label string, clients int, distanceGB float64, millis 
 }
 
 func (s setup) onQuorum(label string, clients, millis int) study.Level {
-	return claim.Level(label, "design=quorum "+s.segments()+s.window(400, millis, "fixed")+fmt.Sprint("clients=", s.share(clients)))
+	return claim.Level(label, "design=quorum "+s.window(400, millis, "fixed")+fmt.Sprint("clients=", s.share(clients)))
 }

@@ -34,7 +34,7 @@ func TestAuroraMeasuresItsClaims(t *testing.T) {
 	}
 	require.Equal(t, 3.0, r.Claims["aurora-durability"].Median, "a read quorum of three must remain")
 	require.InEpsilon(t, 1000*auroraGroup(acceleratedMTTF).ZoneLoss(1), r.Claims["aurora-loss-rate"].Median, 0.1)
-	require.Greater(t, r.Claims["aurora-log-copies"].Median, 6.0)
+	require.Greater(t, r.Claims["aurora-traffic"].Median, 1.0)
 }
 
 // TestFittedCPUSpeed fails if a change of the engine or its costs calls for a new fit.

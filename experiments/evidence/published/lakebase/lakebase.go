@@ -60,6 +60,12 @@ func limits(distance int) string {
 	return fmt.Sprintf("lake.probe=0 checkpoint.bytes=%dMiB lake.ingest-lag=%dMiB ", distance, max(distance/8, 2))
 }
 
+// scaledTo returns the divisors of a server whose checkpoint distance in MiB stands for PostgreSQL's default.
+func scaledTo(distance int) study.Divisors {
+	factor := 528 / float64(distance)
+	return study.Divisors{Sizes: factor, Times: factor}
+}
+
 // cycles returns a window of about so many checkpoint cycles at one shard's ingest limit, after a warm-up of one.
 func cycles(n, distance int) string {
 	const millisPerMiB = 4
@@ -90,8 +96,9 @@ func cores(job compare.Job, scale int) part {
 	return part{
 		name: "cores", scenario: "lake/tpcc",
 		study: study.Study{
-			Settings: study.Settings(smallWarehouses + limits(warehouses) + fmt.Sprintf("tpcc.warehouses=%d pool.pages=%d", warehouses, 640*warehouses)),
-			Factors:  []study.Factor{images(fpwOn, pushdown), factor},
+			Settings:   study.Settings(smallWarehouses + limits(warehouses) + fmt.Sprintf("tpcc.warehouses=%d pool.pages=%d", warehouses, 640*warehouses)),
+			Factors:    []study.Factor{images(fpwOn, pushdown), factor},
+			ScaledDown: scaledTo(warehouses),
 		},
 		charts: []study.Metric{{Key: study.NewOrders, Name: "new orders", Unit: "per minute"}, {Key: study.WALBytes, Name: "WAL", Unit: "bytes/txn"}},
 		claims: func(r *study.Result, values map[string]stats.Estimate) {
@@ -174,8 +181,9 @@ func ingest(job compare.Job, scale int) part {
 	return part{
 		name: "ingest", scenario: "lake/ingest",
 		study: study.Study{
-			Settings: study.Settings(limits(distance) + fmt.Sprintf("lake.shards=1 ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance)),
-			Factors:  []study.Factor{images(fpwOn, pushdown)},
+			Settings:   study.Settings(limits(distance) + fmt.Sprintf("lake.shards=1 ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance)),
+			Factors:    []study.Factor{images(fpwOn, pushdown)},
+			ScaledDown: scaledTo(distance),
 		},
 		charts: []study.Metric{{Key: study.Throughput, Name: "throughput", Unit: "batches of 100 rows/s"}},
 		claims: func(r *study.Result, values map[string]stats.Estimate) {
