@@ -110,3 +110,13 @@ func TestStorageServiceHasItsOwnDisks(t *testing.T) {
 		assert.Contains(t, strings.Join(r.Warnings, "\n"), "has no disk, so it runs without disk.iops")
 	}
 }
+
+// Before the first vacuum, index pages split and add a third to the WAL. Nodes that apply
+// a long stretch of WAL before a flush write a third fewer pages, because the small table repeats them.
+func TestScaledQuorumHasTheVolumesOfAnAgedServer(t *testing.T) {
+	testtier.FullOnly(t)
+	const server = "design=quorum workload=sysbench sysbench.mode=write-only sysbench.dist=uniform keys=4000000 cores=2 clients=16 checksums=off"
+	a := measureAlone(t, server, 64)
+	assert.InEpsilon(t, 990, a.Metrics[WALBytes].Median, 0.1)
+	assert.InEpsilon(t, 340_000, a.Metrics[DiskBytes].Median, 0.15)
+}
