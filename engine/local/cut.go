@@ -40,6 +40,7 @@ func (s *Storage) cutOff(rel page.Rel, blocks uint32, lsn wal.LSN) {
 		blocks, lsn = min(blocks, c.blocks), max(lsn, c.lsn)
 	}
 	s.cuts[rel] = cut{blocks, lsn}
+	dropTruncated(s.policy.before, rel, blocks)
 	s.stats.Cuts++
 	s.m.Mark("local.cut")
 }

@@ -83,6 +83,8 @@
 //	    checkpoint. An image for a write is logged while nobody can change the page,
 //	    keeps the page's LSN, and is durable before the write. If writes log images,
 //	    redo writes no page before it has seen one, or a restartpoint needs the page.
+//	L16 A policy's bytes for a change are in that change's record, so that neither survives
+//	    without the other. Repair runs before redo, on no WAL beyond the point of consistency.
 //
 // Sources: PostgreSQL 15 access/transam/xlog.c (XLogInsertRecord,
 // CreateCheckPoint, UpdateFullPageWrites, StartupXLOG), xlogutils.c (invalid
@@ -136,6 +138,6 @@
 // flush); keeping the epoch outside the control file.
 //
 // Reading route: storage.go, insert.go, writer.go, segment.go,
-// lsnwait; checkpoint.go, writeback.go, fpw.go, policy.go, relation.go, cut.go, space.go; recover.go,
+// lsnwait; checkpoint.go, writeback.go, fpw.go, policy.go, repair.go, relation.go, cut.go, space.go; recover.go,
 // redo.go, held.go, ahead.go, control.go; log.go, backup.go, copy.go and replay.go, for package standby.
 package local

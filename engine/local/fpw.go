@@ -43,6 +43,7 @@ func (s *Storage) setFPW(on bool) {
 func (s *Storage) logFPW(on bool) {
 	var m wal.MTR
 	wal.FPWChange(&m, on)
+	s.isLoggedOff = !on
 	if on && s.policy.OnChange == nil { // a policy promises its readers no image
 		s.m.Mark("fpw.on-logged")
 	}

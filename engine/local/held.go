@@ -9,7 +9,7 @@ import (
 )
 
 // heldPages are the pages that redo has changed but must not write yet, because the WAL has no image
-// to repair a torn write (rule L15). Redo has them only under ImagePolicy.OnWrite. The writer had each of
+// to repair a torn write (rule L15). Redo has them only under ImagePolicy.OnWrite and LogWrite. The writer had each of
 // them dirty at the same point of the WAL, so its buffer pool limits their number.
 type heldPages struct {
 	pages       map[page.ID]*page.Page
@@ -23,7 +23,7 @@ type heldPages struct {
 }
 
 func newHeldPages(s *Storage) *heldPages {
-	if s.policy.OnWrite == nil || !s.cfg.FullPageWrites {
+	if !s.policy.seesWrites() || !s.cfg.FullPageWrites {
 		return nil
 	}
 	return &heldPages{pages: map[page.ID]*page.Page{}, firstChange: map[page.ID]wal.LSN{}}

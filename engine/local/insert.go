@@ -22,7 +22,7 @@ func (s *Storage) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	if s.closed || s.check.closing {
 		return 0, engine.ErrStopped
 	}
-	if s.policy.OnChange != nil {
+	if s.policy.seesChanges() {
 		s.policy.deciding.RLock()
 		defer s.policy.deciding.RUnlock()
 		if err := s.addImages(m, builtFor); err != nil {
@@ -34,6 +34,12 @@ func (s *Storage) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	}
 
 	end, err := s.insert(m, builtFor)
+	if err == nil && s.policy.LogChange != nil {
+		for i := range m.Blocks() {
+			id, p, _, _ := m.Block(i)
+			s.remember(id, p)
+		}
+	}
 	if err == nil && s.observer != nil {
 		s.observer.Appended(m, end)
 	}

@@ -15,8 +15,8 @@ import (
 // ImagePolicy decides which page images go into the WAL, and where redo starts. The zero value is
 // PostgreSQL's full_page_writes. The storage follows a policy even if it is unsafe (rule L15).
 //
-// No function may block. OnChange and OnWrite are not called while Config.FullPageWrites is off,
-// nor for transaction status and visibility map pages, which survive a torn write without an image.
+// No function may block. None is asked about a change or a write while Config.FullPageWrites is off,
+// nor about transaction status and visibility map pages, which survive a torn write without an image.
 type ImagePolicy struct {
 	// RedoStart is called when a checkpoint begins, and returns where redo will start once it is done.
 	// It must return one of starts, the LSNs at which checkpoints began. The first is the present
@@ -42,7 +42,26 @@ type ImagePolicy struct {
 	// SkipDamaged makes redo pass over the changes of a damaged page, provided that an image of the
 	// page follows. Otherwise recovery refuses to open, as PostgreSQL's does.
 	SkipDamaged bool
+
+	// LogChange returns up to 65,535 bytes for Repair, which go into the WAL record that changes
+	// the page. It is called after OnChange, unless the record has the page's image.
+	LogChange func(PageState) []byte
+
+	// LogWrite is LogChange for a page that is about to be written, and the write waits for a WAL flush.
+	// Redo cannot log, so it keeps changed pages in memory as it does with OnWrite.
+	LogWrite func(PageState) []byte
+
+	// Repair is called before redo, for each page that the WAL changes without an image. If it returns
+	// true, the page gets a new checksum and is written. Any version of the page since the start of redo
+	// will do, because redo then applies the records after the page's LSN. A crash can tear that write too.
+	Repair func(SuspectPage) bool
 }
+
+// LogsOwnBytes reports whether the policy has LogChange or LogWrite.
+func (p *ImagePolicy) LogsOwnBytes() bool { return p.LogChange != nil || p.LogWrite != nil }
+
+func (p *ImagePolicy) seesChanges() bool { return p.OnChange != nil || p.LogChange != nil }
+func (p *ImagePolicy) seesWrites() bool  { return p.OnWrite != nil || p.LogWrite != nil }
 
 // PageState describes a page to an ImagePolicy.
 type PageState struct {
@@ -60,16 +79,22 @@ type PageState struct {
 
 	IsIndex bool   // the page belongs to a B-tree, and not to a heap
 	XID     uint32 // the transaction that makes the change; 0 in OnWrite, and for a change without one, such as pruning
+
+	// Before is the page as of its previous change under LogChange, or of its previous write under LogWrite,
+	// or else as it was read. Hint bits that were set since are missing. It is nil in a policy without either.
+	Before *page.Page
 }
 
 // imager applies the ImagePolicy of one boot.
 type imager struct {
 	ImagePolicy
 
-	starts    []wal.Position      // of checkpoints, from the chosen redo start on
-	mustMove  bool                // the next checkpoint moves the redo start without asking
-	lastImage map[page.ID]wal.LSN // nil without OnChange and OnWrite
-	deciding  *host.Latch         // shared from a call of OnChange until its record is inserted
+	starts         []wal.Position         // of checkpoints, from the chosen redo start on
+	mustMove       bool                   // the next checkpoint moves the redo start without asking
+	lastImage      map[page.ID]wal.LSN    // nil if the policy sees neither changes nor writes
+	before         map[page.ID]*page.Page // for PageState.Before; nil unless the policy logs its own bytes
+	loggedForWrite map[page.ID]wal.LSN    // the record that the next write of a page waits for
+	deciding       *host.Latch            // shared from a call of OnChange until its record is inserted
 }
 
 // copiedPages is a Pages that shows each page before it hands it to Evict.
@@ -78,29 +103,33 @@ type copiedPages interface {
 }
 
 func newImager(m host.Machine, cfg *Config) imager {
-	i := imager{deciding: host.NewLatch(m, host.WaitWALInsert)}
+	i := imager{deciding: host.NewLatch(m, host.WaitWALInsert), loggedForWrite: map[page.ID]wal.LSN{}}
 	if cfg.NewImagePolicy != nil {
 		i.ImagePolicy = cfg.NewImagePolicy(m)
 	}
-	if i.OnChange != nil || i.OnWrite != nil {
+	if i.seesChanges() || i.seesWrites() {
 		i.lastImage = map[page.ID]wal.LSN{}
+	}
+	if i.LogsOwnBytes() {
+		i.before = map[page.ID]*page.Page{}
 	}
 	return i
 }
 
 // attachPolicy connects the policy to the buffer pool, at the end of recovery.
 func (s *Storage) attachPolicy() error {
+	clear(s.policy.before) // redo has written pages since it read them
 	if s.policy.OnChange != nil {
 		// Without a Floor, compute logs hint bits only once it has seen a checkpoint begin.
 		s.pages.Dirty(nil)
 	}
-	if s.policy.OnWrite == nil {
+	if !s.policy.seesWrites() {
 		return nil
 	}
 
 	pool, ok := embedded.As[copiedPages](s.pages)
 	if !ok {
-		return errors.New("local: ImagePolicy.OnWrite needs a buffer.Pool; pass one to New, or a value that embeds one")
+		return errors.New("local: ImagePolicy.OnWrite and LogWrite need a buffer.Pool; pass one to New, or a value that embeds one")
 	}
 	pool.OnCopied(func(id page.ID, p *page.Page) {
 		redoStart := s.policy.starts[0].End
@@ -151,7 +180,7 @@ func (s *Storage) moveRedoStart() {
 	s.Checkpoint()
 }
 
-// addImages adds the images that OnChange asks for to a record. The caller shares the latch deciding.
+// addImages adds the images and the bytes that the policy asks for to a record. The caller shares the latch deciding.
 func (s *Storage) addImages(m *wal.MTR, builtFor wal.LSN) error {
 	if floor := s.Floor(); floor != builtFor && m.Stale(floor) {
 		return engine.ErrFloorMoved // before the policy is asked, so that it sees each change once
@@ -163,10 +192,16 @@ func (s *Storage) addImages(m *wal.MTR, builtFor wal.LSN) error {
 		if !s.fpw || p == nil || id.Rel.HasParts() {
 			continue
 		}
-		record := wal.KindOf(m.Rmgr(), m.Info())
-		wanted := s.policy.OnChange(PageState{id, p, s.policy.starts[0].End, s.policy.lastImage[id], record, p.IsIndex(), m.XID()})
-		if wanted && !hasImage && flags&(wal.WillInit|wal.NoImage|wal.Implied) == 0 {
+		state := s.stateOf(id, p, s.policy.starts[0].End, wal.KindOf(m.Rmgr(), m.Info()))
+		state.XID = m.XID()
+		wanted := s.policy.OnChange != nil && s.policy.OnChange(state)
+
+		switch {
+		case hasImage || flags&(wal.WillInit|wal.NoImage|wal.Implied) != 0:
+		case wanted:
 			m.WantImage(i)
+			added = true
+		case s.logRepairData(m, i, s.policy.LogChange, state):
 			added = true
 		}
 	}
@@ -179,6 +214,10 @@ func (s *Storage) addImages(m *wal.MTR, builtFor wal.LSN) error {
 	return nil
 }
 
+func (s *Storage) stateOf(id page.ID, p *page.Page, redoStart wal.LSN, record wal.Kind) PageState {
+	return PageState{ID: id, Page: p, RedoStart: redoStart, LastImage: s.policy.lastImage[id], Record: record, IsIndex: p.IsIndex(), Before: s.policy.before[id]}
+}
+
 // markIfUnprotected marks a page write that redo could not repair under the policy. Saved plans tie their crashes to this mark.
 func (s *Storage) markIfUnprotected(id page.ID) {
 	lastImage := s.policy.lastImage
@@ -187,17 +226,26 @@ func (s *Storage) markIfUnprotected(id page.ID) {
 	}
 }
 
-// logImageForWrite logs an image of a page that is about to be written, if OnWrite asks for one.
+// logImageForWrite logs an image of a page that is about to be written, or the bytes of LogWrite, if the policy asks for that.
 // No change of the page may be logged during the call, or redo would undo it with this image.
 func (s *Storage) logImageForWrite(id page.ID, p *page.Page, redoStart wal.LSN) {
-	record := wal.KindOf(wal.RmgrXLOG, wal.InfoFPIForWrite)
-	if !s.fpw || id.Rel.HasParts() || !s.policy.OnWrite(PageState{id, p, redoStart, s.policy.lastImage[id], record, p.IsIndex(), 0}) {
+	if s.policy.LogWrite != nil {
+		defer s.remember(id, p)
+	}
+	if !s.fpw || id.Rel.HasParts() {
 		return
 	}
 
 	var m wal.MTR
-	m.Reset(record.Rmgr, record.Info, 0)
-	m.Touch(0, id, p, wal.Standard|wal.ForceImage)
+	state := s.stateOf(id, p, redoStart, wal.KindOf(wal.RmgrXLOG, wal.InfoFPIForWrite))
+	m.Reset(state.Record.Rmgr, state.Record.Info, 0)
+	m.Touch(0, id, p, wal.Standard)
+	if s.policy.OnWrite != nil && s.policy.OnWrite(state) {
+		m.WantImage(0)
+	} else if !s.logRepairData(&m, 0, s.policy.LogWrite, state) {
+		return
+	}
+
 	m.Build(0)
 	s.m.Charge(host.WorkRecord, 1)
 	s.m.Charge(host.WorkRecordBytes, int(m.Len()+63)/64)
@@ -212,7 +260,8 @@ func (s *Storage) logImageForWrite(id page.ID, p *page.Page, redoStart wal.LSN) 
 	}
 	lsn := page.LSNOf(id, p)
 	at, end := s.put(&m)
-	if s.recovery != nil {
+	s.policy.loggedForWrite[id] = end
+	if _, _, _, hasImage := m.Block(0); hasImage && s.recovery != nil {
 		s.recovery.Imaged(id, end)
 	}
 	page.Stamp(id, p, lsn) // the record is no change of the page

@@ -31,6 +31,9 @@ type redo struct {
 	// old (PostgreSQL's table of invalid pages, access/transam/xlogutils.c).
 	doubts map[page.ID]error
 
+	// imagedAt has the last image of each page that ImagePolicy.Repair left out for having one. Earlier changes would meet a torn page.
+	imagedAt map[page.ID]wal.LSN
+
 	until       wal.LSN       // run stops at the first record that ends here or later; 0: at the end of the log
 	replayedLSN wal.LSN       // the end of the latest record that repeat was given
 	beforeWrite func(wal.LSN) // if set, it is called before a data file gets a change of the log up to there
@@ -59,6 +62,10 @@ func newRedo(s *Storage) *redo {
 // run reads the log to its end, or to r.until.
 func (r *redo) run() error {
 	s := r.s
+	if err := r.repairPages(); err != nil {
+		return err
+	}
+
 	for r.until == 0 || r.replayedLSN < r.until {
 		rec, err := r.reader.Next()
 		if err != nil {
@@ -105,6 +112,10 @@ func (r *redo) repeat(rec *wal.Record) error {
 
 // change repeats a record's change of one page, or notes that it cannot.
 func (r *redo) change(rec *wal.Record, ref wal.PageRef) error {
+	if rec.End < r.imagedAt[ref.ID] {
+		return nil
+	}
+
 	doubtful, err := r.page(rec, ref)
 	if err == nil || doubtful && rec.Idle() { // then whoever reads the page hears of it
 		return nil
@@ -226,8 +237,7 @@ func (r *redo) page(rec *wal.Record, ref wal.PageRef) (doubtful bool, err error)
 	f, err := r.pool.Pin(ref.ID)
 	r.init = false // others may read from the pool of a Copy
 	if err != nil {
-		var torn *page.Corrupt
-		return errors.As(err, &torn), err
+		return errors.Is(err, errkind.ErrBadPage), err
 	}
 	defer r.pool.Unpin(f)
 	if !ref.Init && f.Page().IsZero() {
@@ -288,16 +298,21 @@ func (r *redo) WaitDurable(wal.LSN) error { return nil }
 // ReadPage reads the page, unless it is about to be built from nothing: then
 // anything does that is not older than what the pool remembers.
 func (r *redo) ReadPage(id page.ID, changedBy, _ wal.LSN, p *page.Page) error {
+	// A held page comes first: a restartpoint may pin and write it before redo has applied the image.
+	if r.held != nil && r.held.pages[id] != nil {
+		*p = *r.held.pages[id]
+		return nil
+	}
 	if r.init && id == r.making {
 		*p = page.Page{}
 		page.Stamp(id, p, changedBy)
 		return nil
 	}
-	if r.held != nil && r.held.pages[id] != nil {
-		*p = *r.held.pages[id]
-		return nil
+	err := r.s.readBlock(id, p)
+	if err == nil && r.s.policy.LogWrite != nil && r.s.control.State != wal.Following {
+		r.s.remember(id, p) // for writeHeld
 	}
-	return r.s.readBlock(id, p)
+	return err
 }
 
 // Evict writes the page, or holds it in memory.

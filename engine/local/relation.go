@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 )
@@ -139,6 +140,10 @@ func (s *Storage) readBlock(id page.ID, p *page.Page) error {
 	n, err := r.file.ReadAt(p[:], int64(id.Block)*page.Size)
 	r.latch.RUnlock()
 	s.stats.PagesRead++
+	if errors.Is(err, errkind.ErrDamaged) { // a layer beneath has verified the page
+		s.m.Mark("page.torn")
+		return s.damaged(id, id.Wrap(errkind.BadPagef("local: %s block %d: %w", r.name, id.Block, err)))
+	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("local: read %s block %d: %w", r.name, id.Block, err)
 	}

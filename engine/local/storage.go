@@ -61,20 +61,21 @@ type Storage struct {
 	data   host.Disk
 
 	// Insertion, see insert.go.
-	insertion *host.Latch
-	ins       wal.Position // where the next record goes
-	redo      wal.LSN      // where the latest checkpoint began: the redo point that decides images
-	policy    imager
-	fpw       bool
-	backups   int // that are running, and force images
-	nextXID   uint32
-	since     uint64      // records since redo
-	replayed  wal.LSN     // in a Copy, the end of the last record that was replayed; otherwise 0
-	running   wal.Running // at the log's end, if anybody follows it
-	buf       logBuffer
-	spare     []byte
-	gate      *lsnwait.Gate
-	packer    *wal.Compressor // of images; nil: they stay as they are
+	insertion   *host.Latch
+	ins         wal.Position // where the next record goes
+	redo        wal.LSN      // where the latest checkpoint began: the redo point that decides images
+	policy      imager
+	fpw         bool
+	isLoggedOff bool // the latest FPW_CHANGE of this boot says off, although fpw may not yet
+	backups     int  // that are running, and force images
+	nextXID     uint32
+	since       uint64      // records since redo
+	replayed    wal.LSN     // in a Copy, the end of the last record that was replayed; otherwise 0
+	running     wal.Running // at the log's end, if anybody follows it
+	buf         logBuffer
+	spare       []byte
+	gate        *lsnwait.Gate
+	packer      *wal.Compressor // of images; nil: they stay as they are
 
 	// The log writer, see writer.go and segment.go.
 	writer   *host.Cond
@@ -214,6 +215,9 @@ func (s *Storage) ReadPage(id page.ID, _, at wal.LSN, p *page.Page) error {
 	if at != 0 && lsn > at {
 		return fmt.Errorf("local: %v as of %v: only the current version, of %v, is kept", id, at, lsn)
 	}
+	if s.policy.before[id] == nil {
+		s.remember(id, p)
+	}
 	return nil
 }
 
@@ -223,7 +227,7 @@ func (s *Storage) Evict(id page.ID, p *page.Page) error {
 	if lsn := page.LSNOf(id, p); lsn > s.Durable() {
 		invariant.Broken("L4", "%v with LSN %v is written, the log is durable to %v", id, lsn, s.Durable())
 	}
-	if image := s.policy.lastImage[id]; image > s.Durable() && s.policy.OnWrite != nil {
+	if image := max(s.policy.lastImage[id], s.policy.loggedForWrite[id]); image > s.Durable() && s.policy.seesWrites() {
 		if err := s.await(image); err != nil {
 			return err
 		}

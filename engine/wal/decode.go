@@ -127,6 +127,10 @@ func (d *decoder) headers() error {
 			}
 			return nil
 		case id == idOrigin && d.take(3) != nil, id == idTopXID && d.take(5) != nil:
+		case id == idRepair:
+			if err := d.repairHeader(); err != nil {
+				return err
+			}
 		case id <= maxBlockID:
 			if err := d.blockHeader(); err != nil {
 				return err
@@ -270,6 +274,7 @@ func (d *decoder) payload() {
 		ref := &d.r.Blocks[i]
 		ref.Image = d.slice(len(ref.Image))
 		ref.Data = d.slice(len(ref.Data))
+		ref.Repair.Stored = d.slice(len(ref.Repair.Stored))
 	}
 	d.r.Main = d.slice(d.main)
 }

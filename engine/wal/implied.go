@@ -31,7 +31,7 @@ func (b *BlockRef) ours() bool { return b.Fork == forkMain || b.Fork == forkVM }
 // Routing and redo must use this, never Blocks alone.
 func (r *Record) Pages(dst []PageRef) []PageRef {
 	for i := range r.Blocks {
-		if b := &r.Blocks[i]; b.ours() {
+		if b := &r.Blocks[i]; b.ours() && (b.HasImage || !r.IsForWrite()) {
 			dst = append(dst, PageRef{ID: b.ID, Block: i, Init: b.WillInit || b.HasImage && b.UseImage})
 		}
 	}

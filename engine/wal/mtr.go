@@ -53,6 +53,8 @@ type slot struct {
 	lsn   LSN // the page's, as Build saw it
 	data  []byte
 
+	repair RepairData
+
 	packed   bool // the image is compressed
 	codec    Codec
 	from, to int // where, in what Compress has put out
@@ -167,6 +169,7 @@ func (m *MTR) layOut(packed []byte) {
 		if s.keepsData() {
 			b = append(b, s.data...)
 		}
+		b = append(b, s.repair.Stored...)
 	}
 	b = append(b, m.main...)
 	if len(b) > MaxRecord {
@@ -201,6 +204,7 @@ func (m *MTR) appendHeaders(b []byte) []byte {
 			continue
 		}
 		b = s.appendHeader(b, i, last)
+		b = s.repair.appendHeader(b)
 		last = s
 	}
 	switch n := len(m.main); {

@@ -89,6 +89,7 @@ type BlockRef struct {
 	Codec     Codec // how, if Packed
 	Image     []byte
 	Data      []byte // absent if there is an image, unless kept
+	Repair    RepairData
 }
 
 // HeaderSum reads a record's length and CRC from its first RecordHeader bytes.
@@ -119,6 +120,7 @@ func (r *Record) Clone() *Record {
 	for i := range c.Blocks {
 		c.Blocks[i].Image = slices.Clone(r.Blocks[i].Image)
 		c.Blocks[i].Data = slices.Clone(r.Blocks[i].Data)
+		c.Blocks[i].Repair.Stored = slices.Clone(r.Blocks[i].Repair.Stored)
 	}
 	return &c
 }

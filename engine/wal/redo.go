@@ -66,7 +66,7 @@ func (t *Redo) Apply(r *Record, block int, p *page.Page) (changed bool, err erro
 			return false, redoError(r, block, "%v", err)
 		}
 		// PostgreSQL too leaves the image of an all-zero page all zero.
-		if keepsLSN := r.Rmgr == RmgrXLOG && r.Op() == InfoFPIForWrite; !keepsLSN && !p.IsZero() {
+		if !r.IsForWrite() && !p.IsZero() {
 			page.Stamp(b.ID, p, r.End)
 		}
 		return true, nil

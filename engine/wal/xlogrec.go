@@ -107,3 +107,6 @@ func FPIForHint(m *MTR, id page.ID, p *page.Page) {
 func (r *Record) Idle() bool {
 	return r.Rmgr == RmgrXLOG && r.Op() == InfoFPIForHint && len(r.Blocks) == 1 && !r.Blocks[0].HasImage
 }
+
+// IsForWrite reports whether r only protects the write of a page. Without an image it has repair data, and changes no page.
+func (r *Record) IsForWrite() bool { return r.Rmgr == RmgrXLOG && r.Op() == InfoFPIForWrite }

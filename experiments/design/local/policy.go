@@ -26,7 +26,8 @@ var errPolicyNeverAsked = scenario.InputError{Err: errors.New("the image policy 
 // hunts aim crashes at the writes that have no image.
 //
 // In a scaled-down study, the policy sees the pages, LSNs and times of the full-size server. It must
-// therefore take its settings and its clock from the arguments of newPolicy.
+// therefore take its settings and its clock from the arguments of newPolicy. A policy that logs bytes
+// of its own sees the small server, because those bytes belong to the simulated pages.
 func WithImagePolicy(d scenario.Design, newPolicy func(*scenario.Env, host.Machine) local.ImagePolicy) scenario.Design {
 	build, describeFaults := d.Build, d.Faults
 	d.Variants = nil // they are about the settings of the built-in policy
@@ -46,9 +47,12 @@ func WithImagePolicy(d scenario.Design, newPolicy func(*scenario.Env, host.Machi
 			policy := newPolicy(seen, m)
 			policy.OnChange = scenario.ForbidBlocking(env, "OnChange", policy.OnChange)
 			policy.OnWrite = scenario.ForbidBlocking(env, "OnWrite", policy.OnWrite)
+			policy.LogChange = scenario.ForbidBlocking(env, "LogChange", policy.LogChange)
+			policy.LogWrite = scenario.ForbidBlocking(env, "LogWrite", policy.LogWrite)
+			policy.Repair = scenario.ForbidBlocking(env, "Repair", policy.Repair)
 			policy.RedoStart = scenario.ForbidBlocking(env, "RedoStart", policy.RedoStart)
 			policy.SkipDamaged = policy.SkipDamaged || readSkipDamaged(env.Values)
-			isAsked = canLogImages || env.Settings.Local.FullPageWrites || policy.OnChange == nil && policy.OnWrite == nil
+			isAsked = canLogImages || env.Settings.Local.FullPageWrites || policy.OnChange == nil && policy.OnWrite == nil && !policy.LogsOwnBytes()
 			return policy
 		})
 
@@ -89,10 +93,16 @@ func installPolicy(env *scenario.Env, newPolicy func(*scenario.Env, host.Machine
 	}
 
 	// A storage asks for its observer directly after it has created its policy.
-	var latest *fullsize.LocalPolicy
+	var latest local.Observer
 	storage.NewImagePolicy = func(m host.Machine) local.ImagePolicy {
-		latest = fullsize.NewLocalPolicy(env, m, newPolicy)
-		return latest.ImagePolicy()
+		view := fullsize.NewLocalPolicy(env, m, newPolicy)
+		if policy := view.ImagePolicy(); !policy.LogsOwnBytes() {
+			latest = view
+			return policy
+		}
+
+		latest = nil
+		return newPolicy(env, m)
 	}
 	storage.Observe = func(*local.Storage) local.Observer { return latest }
 }

@@ -29,6 +29,9 @@ func (p *Replay) logged(m *wal.MTR, end wal.LSN, event uint64) {
 		if image {
 			r.Text, r.Image = r.Text+" with full-page image", true
 		}
+		if n := m.RepairLen(i); n > 0 {
+			r.Text += fmt.Sprintf(" with %d bytes of the policy", n)
+		}
 	}
 	p.records = append(p.records, r)
 }

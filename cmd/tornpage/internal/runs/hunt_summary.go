@@ -98,7 +98,7 @@ func printExcusedTotals(a *app.App, t *search.Totals) {
 		switch total := t.Checks[name]; {
 		case total.ExcusedSeeds == 0:
 		case name == "crash-safe":
-			fmt.Fprintf(a.Out, "%s in %s of %s: a crash could have torn them, and redo could not have repaired them\n",
+			fmt.Fprintf(a.Out, "%s in %s of %s: a crash could have torn them, and the WAL had no image of them\n",
 				format.Plural(total.Excused, "unprotected page write"), format.Count(total.ExcusedSeeds), format.Plural(t.CountedSeeds, "seed"))
 		default:
 			parts = append(parts, name+" in "+format.Count(total.ExcusedSeeds))

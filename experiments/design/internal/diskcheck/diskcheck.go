@@ -48,7 +48,7 @@ func Add(env *scenario.Env, t *scenario.Topology) {
 	if newPolicy := env.Settings.Local.NewImagePolicy; newPolicy != nil {
 		env.Settings.Local.NewImagePolicy = func(m host.Machine) local.ImagePolicy {
 			policy := newPolicy(m)
-			c.skipsDamaged = policy.SkipDamaged
+			c.skipsDamaged = policy.SkipDamaged || policy.Repair != nil
 			return policy
 		}
 	}
