@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"tornpage/engine/wal"
 )
 
 // Set is the policies of one process. A function that is nil keeps its default.
@@ -67,6 +69,8 @@ type Copy struct {
 	// The remaining fields are set for page reads only.
 	Latency  time.Duration // the moving average of its answers; 0 until it has been asked
 	InFlight int           // the reads of this process that wait for its answer
+	// CompleteLSN is up to where the copy has acknowledged its group's WAL without a gap. A replica does not know that, and has 0.
+	CompleteLSN wal.LSN
 	// Penalty is positive after the copy has let a hedge delay pass. It starts
 	// at 100 such delays, and falls with the clock.
 	Penalty time.Duration
@@ -84,6 +88,7 @@ type Silence struct {
 	For     time.Duration // how long it has owed the answer
 	NodeFor time.Duration // since its node last answered for any protection group
 	Others  []Copy        // the other members that owe an answer
+	Members []Copy        // all members of the group, this one included
 }
 
 // Fastest returns the copy with the lowest latency, or penalty if that is higher. It is the default ReadFrom.

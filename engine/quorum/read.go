@@ -217,7 +217,11 @@ func (r *reader) choose(s source, k *call, need wal.LSN) (member.Node, bool) {
 		isExcluded := s.only != nil && !slices.Contains(s.only, m.Node)
 		isBehind := s.scl != nil && s.scl(m.Node) < need
 		if !m.Tail && !isExcluded && !isBehind && !slices.Contains(k.asked, m.Node) {
-			r.candidates = append(r.candidates, r.describe(m.Node))
+			c := r.describe(m.Node)
+			if s.scl != nil {
+				c.CompleteLSN = s.scl(m.Node)
+			}
+			r.candidates = append(r.candidates, c)
 		}
 	}
 	if len(r.candidates) == 0 {

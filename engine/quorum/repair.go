@@ -140,6 +140,7 @@ func (w *Writer) isSuspect(g *group, n member.Node, policies policy.Set) bool {
 
 	silence := policy.Silence{Member: w.reads.copies[n], For: now - p.heard, NodeFor: now - w.heard[n]}
 	for _, other := range g.all {
+		silence.Members = append(silence.Members, w.reads.copies[other.Node])
 		if other.Node != n && g.peers[other.Node].asked {
 			silence.Others = append(silence.Others, w.reads.copies[other.Node])
 		}

@@ -16,6 +16,7 @@ import (
 	"tornpage/engine/policy"
 	volume "tornpage/engine/quorum"
 	"tornpage/engine/quorum/node"
+	"tornpage/engine/wal"
 	"tornpage/experiments"
 	"tornpage/experiments/design/lake"
 	"tornpage/experiments/design/local"
@@ -94,6 +95,28 @@ func TestRandomPoliciesAreSafe(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPoliciesSeeLSNsAndMembers(t *testing.T) {
+	var highest wal.LSN
+	var members int
+	sc := withRegister(t, withFixedPolicies(quorum.Design(), policy.Set{
+		ReadFrom: func(copies []policy.Copy) policy.Copy {
+			highest = max(highest, copies[0].CompleteLSN)
+			return copies[0]
+		},
+		Replace: func(s policy.Silence) bool {
+			members = len(s.Members)
+			return false
+		},
+	}))
+
+	_, plan := parsePlan(t, "scenario quorum/register\nconfig pool.pages=4\nseed 1\nat 100ms for 300ms kill s1\n")
+	plan.Scenario = sc.Name
+	_, err := sc.Run(plan, run.Options{})
+	require.NoError(t, err)
+	require.Positive(t, highest)
+	require.Equal(t, 6, members)
 }
 
 func TestCommitTimerDelaysEveryCommit(t *testing.T) {
