@@ -34,6 +34,7 @@ func (x *Run) Check() error {
 	c.check = run.NewChecked(x.Run, c)
 	c.check.Inspector, c.check.Budget, c.check.Timers = c, x.Spec.Patience(), c.timers()
 	c.check.IsDamaged, c.check.Availability = x.Observer.HasReadWrongPage, x.Availability()
+	c.check.MayRefuseTears = x.Spec.Design.OnlyDetectsTears && !x.Demanded.Has(scenario.DurableAfterCrash|scenario.DurableAfterFailover)
 	return c.check.AdaptLoad(x.load())
 }
 

@@ -22,6 +22,9 @@ func (x *Run) Declared() scenario.Guarantees {
 	case x.Settings.AsyncCommit || x.Env.SetsAsyncCommit:
 		declared &^= scenario.DurableAfterCrash | scenario.DurableAfterFailover | scenario.Linearizable | scenario.ReadYourWrites | scenario.LinearizableReplicas
 	}
+	if x.Spec.Design.OnlyDetectsTears {
+		declared &^= scenario.DurableAfterCrash | scenario.DurableAfterFailover
+	}
 	if x.Env.LossyFailover {
 		declared &^= scenario.DurableAfterFailover | scenario.Linearizable
 	}

@@ -32,7 +32,10 @@ type Design struct {
 	// Restores says that the design audits restored copies of the database, so
 	// the workload's Driver must be a PastAuditor.
 	Restores bool
-	Settings []Setting
+	// OnlyDetectsTears says that the design need not repair a torn page. A run then passes if a server
+	// refuses such a page, by not starting or with an error of errkind.Damagedf. Using the page still fails.
+	OnlyDetectsTears bool
+	Settings         []Setting
 	// ReadSettings optionally returns the configuration that Build reads from those settings. A report
 	// compares it between plans, to tell which settings differ from their defaults.
 	ReadSettings func(*Values) any
@@ -245,6 +248,17 @@ type Dependency struct {
 	Nodes          []string // the nodes that can hold a copy, including spares
 	Needed, Copies int
 	Unused         []string // optional: the spares, which hold no copy when the run begins
+	// Needs optionally replaces Needed in IsLostWith, if it matters which nodes are lost.
+	Needs func(lost []string) bool
+}
+
+// IsLostWith reports whether the database cannot do without the disks of some servers, in the layout with which a run begins.
+func (d Dependency) IsLostWith(lost []string) bool {
+	if d.Needs != nil {
+		return d.Needs(lost)
+	}
+	left := slices.DeleteFunc(slices.Clone(d.Nodes[:d.Copies]), func(node string) bool { return slices.Contains(lost, node) })
+	return len(left) < d.Needed
 }
 
 // WALCopies says where a design must have synced a WAL record before it

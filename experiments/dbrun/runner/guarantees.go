@@ -50,6 +50,15 @@ func (s Scenario) Promise(p faults.Plan) (Promise, error) {
 	return promise, nil
 }
 
+// Margins returns the smallest failures that harm the scenario's design under a plan's settings.
+func (s Scenario) Margins(p faults.Plan) (dbrun.Margins, error) {
+	x, err := s.build(p, scenario.Checked)
+	if err != nil {
+		return dbrun.Margins{}, err
+	}
+	return x.Margins(), nil
+}
+
 // guaranteeNames is the database's run.Wording.Guarantees. An invalid plan has none.
 func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
 	x, err := s.build(p, scenario.Checked)

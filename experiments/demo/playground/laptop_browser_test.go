@@ -101,7 +101,7 @@ func checkOwnQuorum(b tab) {
 		b.eval(`document.getElementById("quorum-write").value = %d, document.getElementById("quorum-read").value = %d, quorum.oninput()`, write, read)
 	}
 	choose(4, 3)
-	require.Contains(b.t, b.text("quorum-facts"), "Commits survive the loss of: any 2 nodes; any 1 zone")
+	require.Contains(b.t, b.text("quorum-facts"), "New commits go on without: any 2 nodes; any 1 zone")
 	b.await(isInView("quorum-hunt"))
 	if b.eval("innerWidth") != "1024" { // the searches are slow, so they run only in the smaller window
 		b.eval("quorum.close()")

@@ -150,7 +150,7 @@ func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duratio
 	t.WAL.Decode = hotlog.AppendBodies
 	t.Dependencies = []scenario.Dependency{
 		{Role: "safekeeper", Nodes: d.cfg.Safekeepers, Needed: quorum.Size, Copies: quorum.Members},
-		{Role: "pageserver", Nodes: d.cfg.Pageservers, Needed: 1, Copies: 1},
+		{Role: "pageserver", Nodes: d.cfg.Pageservers, Needed: 1, Copies: 1, Needs: func([]string) bool { return false }}, // their disks are caches
 		{Role: "object store", Nodes: []string{storeName}, Needed: 1, Copies: 1},
 	}
 

@@ -188,7 +188,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced, quorum.ErrStranded}
 	// A read quorum suffices, because the other nodes are refilled from it.
 	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: quorums.reads.smallest, Copies: scheme.Size(),
-		Unused: cfg.Nodes[len(cfg.Nodes)-v.settings.quorum.Spares:]}}
+		Unused: cfg.Nodes[len(cfg.Nodes)-v.settings.quorum.Spares:], Needs: v.settings.lacksReadQuorum}}
 	for i, name := range cfg.Nodes {
 		t.Nodes = append(t.Nodes, env.StorageNode(name, scheme.ZoneOf(member.Node(i)), func(m host.Machine) { node.Run(env.Server(m), cfg) }, hotlogDisk, pagesDisk))
 	}

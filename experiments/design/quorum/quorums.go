@@ -165,6 +165,26 @@ func (q *quorums) slotOf(zone string, rank int) int {
 	return slots[rank%len(slots)]
 }
 
+func (s *settings) firstMembers() []member.Member {
+	return s.quorums.scheme.FirstMembers(0, len(s.quorum.Node.Nodes)-s.quorum.Spares)
+}
+
+// lacksReadQuorum reports whether the first group has no read quorum without some nodes.
+func (s *settings) lacksReadQuorum(lost []string) bool {
+	return !s.quorums.isRead(s.firstMembers(), func(n member.Node) bool { return !slices.Contains(lost, s.quorum.Node.Nodes[n]) })
+}
+
+// usableSpares counts the spares outside the zones in which all members are down.
+func (s *settings) usableSpares(down member.Slots) (spares int) {
+	q, nodes := s.quorums, len(s.quorum.Node.Nodes)
+	for n := nodes - s.quorum.Spares; n < nodes; n++ {
+		if zone := q.scheme.ZoneOf(member.Node(n)); (Members{down, q.zones}).In(zone) < strings.Count(q.zones, zone) {
+			spares++
+		}
+	}
+	return spares
+}
+
 // facts implements Design.Facts.
 func (s *settings) facts() []scenario.Fact {
 	q := s.quorums
@@ -174,7 +194,7 @@ func (s *settings) facts() []scenario.Fact {
 	}
 
 	var members []string
-	for _, m := range q.scheme.FirstMembers(0, len(s.quorum.Node.Nodes)-s.quorum.Spares) {
+	for _, m := range s.firstMembers() {
 		members = append(members, fmt.Sprintf("%s (%s)", nodeName(int(m.Node)+1), q.scheme.ZoneOf(m.Node)))
 	}
 
@@ -183,7 +203,7 @@ func (s *settings) facts() []scenario.Fact {
 	commits := func(down member.Slots) bool { return !q.stopsWrites.has(down) && withPages&^down != 0 }
 	repairs := func(down member.Slots) bool {
 		needed := down.Count() - (q.stopsWrites.smallest - 1)
-		return commits(down) || s.quorum.Rebuild > 0 && q.isRebuildable(down.Count()) && needed <= s.quorum.Spares && !q.stopsReads.has(down)
+		return commits(down) || s.quorum.Rebuild > 0 && q.isRebuildable(down.Count()) && needed <= s.usableSpares(down) && !q.stopsReads.has(down)
 	}
 
 	repair := q.survives(repairs)
@@ -193,7 +213,7 @@ func (s *settings) facts() []scenario.Fact {
 	case s.quorum.Spares == 0:
 		repair = "none, because there are no spares"
 	case q.scheme.IsZoneAware():
-		repair = "whatever commits survive; more only with a read quorum, and spares in the right zones"
+		repair = "whatever new commits go on without; more only with a read quorum, and spares in the right zones"
 	}
 
 	sizes := q.scheme.Quorums()
@@ -205,7 +225,7 @@ func (s *settings) facts() []scenario.Fact {
 		{Name: "quorums", Value: sizes},
 		{Name: "members of the first group", Value: strings.Join(members, ", ")},
 		{Name: "every read meets every write", Value: overlap},
-		{Name: "commits survive the loss of", Value: q.survives(commits)},
+		{Name: "new commits go on without", Value: q.survives(commits)},
 		{Name: "recovery survives the loss of", Value: q.survives(func(down member.Slots) bool { return !q.stopsService.has(down) })},
 		{Name: "repair survives the loss of", Value: repair},
 	}

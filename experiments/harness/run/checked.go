@@ -20,6 +20,8 @@ type Checked struct {
 	Timers    time.Duration // is added to every budget
 	NoBackoff bool          // the system slows its own crash loops down
 	IsDamaged func() bool   // optional: a check has failed on damaged data, which waiting will not repair
+	// MayRefuseTears says that a server which refuses a torn page has kept its promise.
+	MayRefuseTears bool
 	// Availability optionally declares the lasting faults that the system serves through. It needs AdaptLoad.
 	Availability faults.Availability
 
@@ -211,10 +213,13 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 	r.Verdicts = append(r.Verdicts, x.exitVerdict.WithCount(x.serverStarts(), "server start"), progress)
 	x.service.addVerdict(r)
 	x.blameLateFaults(r)
-	x.namePages(r)
+	refusals := x.namePages(r)
 	if x.PoweredOff && !x.Audited {
 		x.withholdUnaudited(r)
 	} else if x.refusesPage() && progress.Result == checkers.Broken {
 		withholdPages(r)
+	}
+	if x.MayRefuseTears {
+		x.excuseRefusals(r, refusals)
 	}
 }

@@ -36,6 +36,8 @@ type Result struct {
 	Stall       Stall  // if the check "progress" failed
 	Overloaded  bool   // a client was slow, but not stuck
 	TooSlow     bool   // the run reached a limit, perhaps only because of slow settings or a late fault
+	// HasRefusedTear says that a server refused a torn page, as its design allows.
+	HasRefusedTear bool
 	// OutOfMemory says that the limit which stopped the run was that of memory.
 	OutOfMemory bool
 

@@ -8,6 +8,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/harness/pagehistory"
+	"tornpage/sim"
 )
 
 // TornPageCause is the Breach.Cause of a run that failed on a torn page. That one defect can break
@@ -65,10 +67,11 @@ func (x *Checked) stillReadsDamage() bool {
 // refusesPage reports whether a server has exited at a damaged page after the faults, or has failed to read it.
 func (x *Checked) refusesPage() bool { return x.exitedAtPage || x.stillReadsDamage() }
 
-// namePages adds the page that a server refused to the verdicts that this refusal has broken.
-func (x *Checked) namePages(r *Result) {
+// namePages adds the page that a server refused to the verdicts that this refusal has broken, and returns those verdicts.
+func (x *Checked) namePages(r *Result) (named []*checkers.Verdict) {
 	for i := range r.Verdicts {
 		v := &r.Verdicts[i]
+		hadPage := v.Evidence.Page != nil
 		for _, exit := range x.Recorder.pageExits {
 			reopened := slices.ContainsFunc(r.History.Boots, func(b checkers.Boot) bool { return b.Host == exit.Host && b.OpenedAt > exit.Event })
 			isLasting := !reopened || exit.Event == r.History.Exits[len(r.History.Exits)-1].Event && x.exitedAtPage
@@ -84,24 +87,61 @@ func (x *Checked) namePages(r *Result) {
 				v.Evidence.Page = &read.page
 			}
 		}
+
+		if !hadPage && v.Evidence.Page != nil {
+			named = append(named, v)
+		}
 	}
+	return named
+}
+
+// excuseRefusals passes the checks that failed only because a server refused a page which a crash had torn.
+func (x *Checked) excuseRefusals(r *Result, refusals []*checkers.Verdict) {
+	excuse := func(v *checkers.Verdict) {
+		*v = checkers.Verdict{Check: v.Check, Result: checkers.Holds, Evidence: checkers.Evidence{Judged: v.Evidence.Judged}}
+	}
+
+	var refused page.ID
+	for _, v := range refusals {
+		if id := *v.Evidence.Page; wasTorn(id, r.Crashes, x.World.TornWrites(), x.System.Narrative.PageAt) {
+			excuse(v)
+			refused, r.HasRefusedTear = id, true
+		}
+	}
+	if !r.HasRefusedTear {
+		return
+	}
+
+	// The data behind that page could not be read back.
+	for i, v := range r.Verdicts {
+		if v.Result == checkers.Undecided && LookUpCheck(v.Check).Is(needsAudit) {
+			excuse(&r.Verdicts[i])
+		}
+	}
+
+	what := fmt.Sprintf("except for the torn %v, which a server refused and the design does not promise to repair; later data was not read back", refused)
+	r.Verdicts = append(r.Verdicts, checkers.Verdict{Check: "readable", Result: checkers.Holds, What: what}.WithCount(1, "refusal"))
 }
 
 // wasTorn reports whether a power failure or a kill has torn a page during the run.
 func (m *Traced) wasTorn(wanted page.ID) bool {
+	return wasTorn(wanted, m.Crashes, m.record.TornWrites, m.record.PageAt)
+}
+
+func wasTorn(wanted page.ID, crashes []sim.Crash, kills []sim.TornWrite, pageAt pagehistory.Layout) bool {
 	isWanted := func(file string, block int64) bool {
-		id, isPage := m.record.PageAt(file, block)
+		id, isPage := pageAt(file, block)
 		return isPage && id == wanted
 	}
 
-	for _, crash := range m.Crashes {
+	for _, crash := range crashes {
 		for _, file := range crash.Files {
 			if slices.ContainsFunc(file.Torn, func(block int64) bool { return isWanted(file.Name, block) }) {
 				return true
 			}
 		}
 	}
-	for _, write := range m.record.TornWrites {
+	for _, write := range kills {
 		if block, isInBlock := write.Page(); isInBlock && isWanted(write.File, block) {
 			return true
 		}

@@ -34,7 +34,8 @@ type Row struct {
 	// PorcupineOps is how many operations porcupine found linearizable.
 	PorcupineOps uint64
 	// Overloaded reports that a client missed its time limit only because it queued behind others.
-	Overloaded bool
+	Overloaded     bool
+	HasRefusedTear bool // as in run.Result
 	// Demands has the result of each demanded guarantee, by name, as the total of this one seed.
 	Demands map[string]DemandTotal
 	// Statements is nil without Hunt.KeepStatements.
@@ -57,7 +58,7 @@ func RowOf(m *run.Traced) *Row {
 	r := &Row{
 		Scenario: m.Plan.Scenario, Seed: m.Plan.Seed, Verdict: m.Worst(), Hash: m.Hash, Events: m.Events,
 		Virtual: m.Virtual, Steps: len(m.Plan.Steps), Unfired: len(m.Unfired), Outcomes: run.OutcomesOf(m.History),
-		Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
+		Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals), HasRefusedTear: m.HasRefusedTear,
 		Struck: make([]uint64, len(faults.Kinds())), marks: m.Marks, Overloaded: m.Overloaded, checks: checkTotalsOf(m),
 	}
 	if !r.Verdict.Green() {
@@ -119,3 +120,6 @@ func addOutcomes(o *run.Outcomes, p run.Outcomes) {
 	o.Unknown += p.Unknown
 	o.Pending += p.Pending
 }
+
+// RunPlan returns the plan that the seed's result comes from.
+func (r *Row) RunPlan() faults.Plan { return r.plan }

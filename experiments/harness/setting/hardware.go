@@ -206,8 +206,8 @@ type Window struct {
 	// WarmupTransactions run before Warmup begins, so that tables have the same age at any throughput.
 	WarmupTransactions uint64
 	WarmupLimit        uint64 // transactions up to which that part goes on until a table's first vacuum
-	Vacuumed           bool // the bulk load ends with a vacuum of every table
-	SpreadVacuum       bool // tables that only get inserts are vacuumed as each cycle begins
+	Vacuumed           bool   // the bulk load ends with a vacuum of every table
+	SpreadVacuum       bool   // tables that only get inserts are vacuumed as each cycle begins
 }
 
 func readMeasure(v *Values) bool {

@@ -11,6 +11,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -104,6 +105,9 @@ func listOne(a *app.App, sc experiments.Scenario, f *runFlags, all bool) error {
 	if facts := sc.Design().Facts; facts != nil {
 		j.Facts = facts(scenario.NewValues(p, nil))
 	}
+	if margins, err := sc.Margins(p); err == nil && len(margins.Servers) > 0 { // a measured plan has none
+		j.Facts = append(j.Facts, describeMargins(margins)...)
+	}
 	if a.JSON {
 		return listJSON(a, j)
 	}
@@ -124,6 +128,15 @@ func listOne(a *app.App, sc experiments.Scenario, f *runFlags, all bool) error {
 	}
 	a.Next("tornpage run %s --seed %d%s", f.argument(sc), max(1, p.Seed), f.setAgain())
 	return nil
+}
+
+func describeMargins(m dbrun.Margins) []scenario.Fact {
+	durability := "a crash or a failover can lose an acknowledged commit, without a lost disk"
+	if len(m.Disks) > 0 {
+		durability = fmt.Sprintf("losing %s or %s can lose an acknowledged commit", format.Plural(len(m.Disks), "disk"), format.Plural(len(m.Zones), "zone"))
+	}
+	availability := format.Plural(len(m.Servers), "failed server") + " with disks can stop new commits"
+	return []scenario.Fact{{Name: "durability", Value: durability}, {Name: "availability", Value: availability}}
 }
 
 // printOverview prints the designs and the workloads, whose pairs are the scenarios.
