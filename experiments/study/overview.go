@@ -116,7 +116,7 @@ func (r *Result) leaders() string {
 
 	asked := r.askedMetrics()
 	for _, m := range asked {
-		if isThroughput(m.Key) {
+		if isHigherBetter(m.Key) {
 			lead(m, 1, "has the highest "+m.Name, "clearly raises "+m.Name)
 		} else {
 			lead(m, -1, "has the lowest "+m.Name, "clearly lowers "+m.Name)

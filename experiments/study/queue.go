@@ -106,6 +106,7 @@ const (
 	surveyTask taskKind = iota
 	pointTask
 	trialTask
+	huntTask
 	estimateTask
 	checkTask
 	skippedTask
@@ -152,6 +153,9 @@ func (q *queue) tasks() (tasks []task) {
 			}
 		}
 		add(trialTask, all, trials)
+		if trials > 0 {
+			add(huntTask, slices.DeleteFunc(all, func(arm int) bool { return !b.arms[arm].needsHunt() }), 1)
+		}
 	}
 	return tasks
 }
@@ -185,7 +189,7 @@ func groupBy[T any](items []T, key func(T) string) (groups [][]int) {
 func countRuns(tasks []task) (counts []RunCount) {
 	purposes := map[taskKind]string{
 		surveyTask: "to survey the load", pointTask: "to measure the arms", estimateTask: "to estimate the arms",
-		trialTask: "as crash trials", checkTask: "to check the estimate",
+		trialTask: "as crash trials", huntTask: "as short hunts", checkTask: "to check the estimate",
 	}
 	tasks = slices.DeleteFunc(tasks, func(t task) bool { return t.kind == skippedTask })
 	same := groupBy(tasks, func(t task) string { return fmt.Sprint(t.kind, t.seed, t.size, t.batch.arms[t.arm].run.Plan) })
@@ -271,6 +275,8 @@ func (q *queue) runTask(ctx context.Context, t task, estimator *pilot.Estimator)
 		return t.batch.run(q, ctx, t)
 	case trialTask:
 		return q.runTrial(ctx, t.batch.arms[t.arm], t.seed)
+	case huntTask:
+		return q.runHunt(ctx, t.batch.arms[t.arm], t.seed)
 	case estimateTask:
 		return q.runEstimate(estimator, t.batch.arms[t.arm])
 	case checkTask:

@@ -99,7 +99,8 @@ type Arm struct {
 	run       plan.Run
 	footprint bench.Footprint // of one point
 	trials    []Trial
-	noTrials  string // the warning that says why there are none
+	hunts     []Trial // at most one
+	noTrials  string  // the warning that says why there are none
 	estimate  *pilot.Estimate
 
 	further map[alternatives.Role][]*Arm // see furtherRun

@@ -71,10 +71,13 @@ type Trial struct {
 	// UnprotectedWrites counts the page writes that redo could not have repaired if they had torn. It is nil if nothing counted them.
 	// In a measured run of an image policy, they are those of the server that the policy saw.
 	UnprotectedWrites *int `json:"unprotected_page_writes,omitempty"`
-	// A run with such writes is repeated with crashes within them. UnprotectedTears counts
+	// A measured run with such writes is repeated with crashes within them. UnprotectedTears counts
 	// the torn pages that the design survived, and Damage is the repetition that it did not.
 	UnprotectedTears int    `json:"unprotected_pages_torn,omitempty"`
 	Damage           *Trial `json:"damage_after_tear,omitempty"`
+
+	// HuntedSeeds is set if the trial stands for a hunt whose seeds have all passed.
+	HuntedSeeds int `json:"hunted_seeds,omitempty"`
 }
 
 func (t Trial) unexplained() bool  { return t.Problem != "" && !t.tore() }
@@ -221,6 +224,8 @@ func newTrial(r *run.Result) Trial {
 		}
 	}
 	switch {
+	case r.Green() && r.HasRefusedTear:
+		t.Outcome = Refused
 	case r.Green() && bench.StatsOf(r.Stats).Rollbacks.Commits() > 0:
 		t.Outcome = RolledBack
 	case r.Green() && t.tore():

@@ -91,6 +91,9 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 	corrected := figures.ForServer(a.run, point.figures(), aged)
 	point.Metrics, point.images, point.ExtrapolatedBytes = corrected.Metrics, corrected.Images, corrected.Images.Bytes
 
+	if err := q.addMargins(a, &point); err != nil {
+		return err
+	}
 	q.addPoints(a, &point)
 	return nil
 }

@@ -3,6 +3,7 @@ package study
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"tornpage/experiments"
@@ -15,9 +16,9 @@ import (
 // A tear can be harmless by chance, so a design must survive enoughTears before its unprotected writes count as safe.
 const enoughTears, mostTearingAttempts = 5, 6
 
-// tearUnprotected repeats the plan of a trial that counted unprotected page writes and did no damage, with crashes
+// tearUnprotected repeats the plan of a measured run that counted unprotected page writes and did no damage, with crashes
 // within such writes. A count alone proves nothing, because a layer beneath the engine may protect the pages.
-// counters are those of a measured run, or nil.
+// counters are those of that run.
 func (t *Trial) tearUnprotected(sc experiments.Scenario, plan faults.Plan, counters map[string]uint64, opt run.Options) error {
 	tearingPlans := sc.Harness().TearingPlans
 	if countUnprotected(*t) == 0 || t.Outcome.harms() || tearingPlans == nil {
@@ -87,7 +88,7 @@ func inOneWindow(p faults.Plan, length time.Duration) faults.Plan {
 // untornWrites returns the unprotected page writes of those kinds of run in which too few were torn.
 // The tears of a small run say nothing about a write that only a large or an old server makes.
 func (a *Arm) untornWrites() (writes int) {
-	for _, runs := range [][]Trial{a.trials, a.measuredCrashes(), {a.quietServer().Trial}} {
+	for _, runs := range [][]Trial{slices.Concat(a.trials, a.hunts), a.measuredCrashes(), {a.quietServer().Trial}} {
 		tears := 0
 		for _, t := range runs {
 			tears += t.UnprotectedTears

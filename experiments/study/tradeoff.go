@@ -13,7 +13,7 @@ import (
 
 // axisMetrics are the built-in metrics that the trade-off chart can show.
 func axisMetrics() []Metric {
-	return slices.Concat(speedMetrics, costMetrics, []Metric{deviceWrites, dataWrites}, reconstructionMetrics, lagMetrics, replicationMetrics)
+	return slices.Concat(speedMetrics, costMetrics, []Metric{deviceWrites, dataWrites}, reconstructionMetrics, lagMetrics, replicationMetrics, marginMetrics)
 }
 
 func findMetric(metrics []Metric, name string) (Metric, error) {
@@ -75,8 +75,8 @@ func (r *Result) askedMetrics() []Metric {
 	return axes
 }
 
-func isThroughput(key string) bool {
-	return slices.ContainsFunc(throughputMetrics, func(m Metric) bool { return m.Key == key })
+func isHigherBetter(key string) bool {
+	return isMargin(key) || slices.ContainsFunc(throughputMetrics, func(m Metric) bool { return m.Key == key })
 }
 
 // TradeOffChart returns the chart that has a point for each arm, for render.ScatterSVG.
@@ -102,7 +102,7 @@ func (r *Result) TradeOffChart() (*report.Scatter, error) {
 			largest = max(largest, a.Metrics[m.Key].Median)
 		}
 		natural, unit := inNaturalUnit(stats.Estimate{Median: cmp.Or(largest, 1)}, m.Unit)
-		c.Axes[axis] = report.ScatterAxis{Name: m.Name, Unit: unit, HigherIsBetter: isThroughput(m.Key)}
+		c.Axes[axis] = report.ScatterAxis{Name: m.Name, Unit: unit, HigherIsBetter: isHigherBetter(m.Key)}
 
 		for i, a := range r.Arms {
 			c.Points[i].At[axis] = r.plottedFigure(a, m.Key).Map(func(v float64) float64 { return v * natural.Median / cmp.Or(largest, 1) })

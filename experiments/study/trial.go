@@ -48,9 +48,7 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 		trial.Killed = killed.Killed
 	}
 
-	plan.Params = faults.WithValues(plan.Params, faults.KV{Key: "horizon", Value: faults.FormatDuration(survey.Virtual)})
-	err = trial.tearUnprotected(a.run.Scenario, plan, nil, run.Options{Context: ctx, Reuse: reuse})
-	return trial, err
+	return trial, nil
 }
 
 // overwritesPages reports whether the arm has data files that are written in place. A user's design is

@@ -140,6 +140,12 @@ func (a *Arm) observedDamage() (result Safety, evidence, plan string) {
 		return a.safetyAfter(o), evidence, harmed[0].Plan
 	}
 
+	for _, t := range a.hunts {
+		if t.Outcome.harms() {
+			return a.safetyAfter(t.Outcome), fmt.Sprintf("the faults of seed %d of a hunt %s", t.Seed, consequences[t.Outcome]), t.Plan
+		}
+	}
+
 	quiet := a.quietServer()
 	for _, t := range append(crashes, quiet.Trial) {
 		if t.Damage == nil {
@@ -197,8 +203,13 @@ func (a *Arm) canMissCommits() bool {
 func (a *Arm) judgeUnharmed() (result Safety, evidence string) {
 	crashes := a.crashes()
 	correct := "all data was correct after " + countCrashes(len(crashes))
+	var hunted string
+	for _, t := range a.hunts {
+		hunted = ", and a hunt passed " + format.Plural(t.HuntedSeeds, "seed")
+	}
+
 	switch {
-	case slices.ContainsFunc(crashes, Trial.isUnfinished):
+	case slices.ContainsFunc(slices.Concat(crashes, a.hunts), Trial.isUnfinished):
 		return NotTested, "a run did not finish its checks"
 	case len(a.Points) > 0 && a.Metrics[Throughput].Median == 0:
 		return NotTested, "no transaction committed"
@@ -211,13 +222,13 @@ func (a *Arm) judgeUnharmed() (result Safety, evidence string) {
 	case a.Risk == nil:
 		return NotTested, "no crash trials ran; --crashes 20 runs them"
 	case !a.overwritesPages():
-		return Safe, correct
+		return Safe, correct + hunted
 	case !a.Risk.Tested:
 		return NotTested, correct + ", but no crash trial tore a page"
 	}
 
 	torn := slices.DeleteFunc(crashes, func(t Trial) bool { return t.Outcome != Repaired })
-	return Safe, fmt.Sprintf("%s, of which %d tore pages", correct, len(torn))
+	return Safe, fmt.Sprintf("%s, of which %d tore pages%s", correct, len(torn), hunted)
 }
 
 // countUnprotected adds up the page writes that redo could not have repaired.
