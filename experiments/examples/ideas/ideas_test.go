@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 
 // testDesigns returns the ideas, the same policies on other designs, and policies with a mistake.
 func testDesigns() []scenario.Design {
-	designs := []scenario.Design{everyNth(), onWrite(), oneSector(), onRead(), byBytes(), whenIdle()}
+	designs := ideas()
 	add := func(name string, base scenario.Design, newPolicy func() storage.ImagePolicy) {
 		d := local.WithImagePolicy(base, func(*scenario.Env, host.Machine) storage.ImagePolicy { return newPolicy() })
 		d.Name = name
@@ -75,7 +75,7 @@ func testDesigns() []scenario.Design {
 	add("bad-redo-start", local.Design(), func() storage.ImagePolicy {
 		return storage.ImagePolicy{RedoStart: func(starts []wal.LSN) wal.LSN { return starts[0] + 1 }}
 	})
-	return slices.Concat(designs, limitedDesigns(), hybridDesigns())
+	return slices.Concat(designs, limitedDesigns(), hybridDesigns(), stampDesigns(), wrongRepairs())
 }
 
 // slidingPolicy always starts redo two checkpoints back, so a page's image may follow its first change there.
@@ -131,6 +131,10 @@ func TestSafePoliciesPass(t *testing.T) {
 		"onwrite-streaming/bank --seed 8 --seeds 1",                                    // a restartpoint begins while replay reads a page
 		"onwrite-streaming/register --seed 31 --seeds 1 --set streaming.like=postgres", // fpw.toggle after a base backup
 		"onwrite-mirrored/register --seeds 4", "onwrite-lazy/register --seeds 4",
+		"halves/register --seeds 20", "halves/bank --seeds 4", "parts-streaming/register --seeds 8",
+		"allranges/register --seeds 20", // seed 4 switches full-page writes off for a while
+		"allranges/bank --seeds 4",
+		"allranges-streaming/bank --seed 5 --seeds 1", // a restartpoint pins a held page while replay restores its image
 		"onread/register --seeds 8", "bybytes/register --seeds 4", "whenidle/register --seeds 8",
 	} {
 		t.Run(hunt, func(t *testing.T) {
