@@ -43,9 +43,9 @@ func runOnPage(t *testing.T, binary, dir, name, prefix string) (out []byte) {
 }
 
 func TestPrototypingShowsTheExample(t *testing.T) {
-	source, err := os.ReadFile("../experiments/examples/ideas/nth.go")
-	require.NoError(t, err)
-	require.Contains(t, readPages(t)[prototypingPage], strings.ReplaceAll(string(source), "\r", ""))
+	for _, file := range []string{"nth.go", "halves.go"} {
+		require.Contains(t, readPages(t)[prototypingPage], readText(t, "../experiments/examples/ideas/"+file))
+	}
 }
 
 // The package of the examples hunts them.
@@ -87,6 +87,9 @@ func TestPolicyPrototype(t *testing.T) {
 
 	binary := goBuild(t, ".", filepath.Join(dir, "main.go"), filepath.Join(dir, "nth.go"))
 	require.Contains(t, string(runOnPage(t, binary, dir, "mine", "hunt")), "clean")
+
+	ideas := goBuild(t, "../experiments/examples", "./ideas")
+	require.Contains(t, string(runOnPage(t, ideas, dir, "ideas", "hunt")), "clean")
 }
 
 // TestPrototype does the same for the page's disk wrapper.
