@@ -33,7 +33,7 @@
 //
 //  1. A unique index with an equality on every column.
 //  2. The index with equalities on the most leading columns, then with bounds on the next
-//     one. IN, = ANY and OR give several ranges.
+//     one. IN (also of an uncorrelated subquery), = ANY and OR give several ranges.
 //  3. An index that provides the ORDER BY.
 //  4. A sequential scan.
 //

@@ -132,7 +132,7 @@ func (a *arrayOperand) testEach(connective string, test *expr) *expr {
 		return result
 	})
 	if decisive && test.op == "=" {
-		e.anyOf = a
+		e.anyOf = &alternatives{test, a.slot, a.elements}
 	}
 	return e
 }

@@ -25,7 +25,7 @@ type expr struct {
 	literal  *ast.A_Const  // of a string literal: where it stands, for an error in its text
 	zone     *zone.Zone    // of a string literal: in which it is read as a timestamptz
 	volatile bool          // it may differ between two evaluations for one row
-	anyOf    *arrayOperand // of "= ANY": args[0] is the equality with one element
+	anyOf    *alternatives // of "= ANY", and of IN with an uncorrelated subquery
 	size     int           // nodes, counting shared ones each time
 }
 
@@ -36,7 +36,7 @@ const (
 	opParam       = "param"
 	opAggregate   = "aggregate"
 	opSubquery    = "subquery"
-	opElement     = "element" // of an array parameter or literal
+	opElement     = "element" // of an array parameter or literal, or of an IN subquery
 	opCast        = "cast"
 	opAnd         = "AND"
 	opOr          = "OR"

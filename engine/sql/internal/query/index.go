@@ -89,11 +89,18 @@ func (r keyRange) score(index *catalog.Index) int {
 	return score
 }
 
+// alternatives is a condition that holds if an equality does for one of several values, each in turn put into a slot.
+type alternatives struct {
+	equality *expr
+	slot     int
+	elements func(*execution) []row.Value
+}
+
 // accessPath is a way to read a table. Without an index it reads the heap.
 type accessPath struct {
 	index    *catalog.Index
 	ranges   []keyRange
-	each     *arrayOperand // if set, the one range is read for each element
+	each     *alternatives // if set, the one range is read for each element
 	ordered  bool          // the rows come in the wanted order
 	backward bool
 	score    int
@@ -127,7 +134,7 @@ func (b *binder) choosePath(s *source, conditions []*expr, restrictions []restri
 			if c.op == opOr {
 				consider(s.unionPath(index, c, restrictions))
 			} else if c.anyOf != nil {
-				r := rangeOf(index, append(s.restrictions(c.args[:1]), restrictions...))
+				r := rangeOf(index, append(s.restrictions([]*expr{c.anyOf.equality}), restrictions...))
 				consider(accessPath{index: index, ranges: []keyRange{r}, each: c.anyOf, score: r.score(index)})
 			}
 		}

@@ -64,7 +64,7 @@ func (b *binder) planScan(s *source, conditions []*expr, options scanOptions) *s
 }
 
 func (s *scan) dependsOnOuterRow() bool {
-	return s.index != nil && (s.score >= scoreUnique ||
+	return s.index != nil && (s.score >= scoreUnique && s.each == nil ||
 		slices.ContainsFunc(s.ranges[0].equal, func(r restriction) bool { return r.value.readsOutside(s.slots) }))
 }
 

@@ -19,7 +19,7 @@ type rowSet struct {
 	hasNull  bool
 	members  map[string]bool          // of an IN subquery
 	rows     [][]row.Value            // of a WITH query, or an IN subquery with several columns
-	elements []row.Value              // of an array
+	elements []row.Value              // of an array, or an IN subquery that an index may serve
 	buckets  map[string][][]row.Value // of a hashed join input
 }
 
@@ -107,16 +107,19 @@ func (b *binder) inSubquery(operands []*expr, q *relation) *expr {
 	}
 
 	isRow, wanted, member := len(operands) > 1, b.allocate(len(operands)), b.allocate(len(operands))
+	indexable := !isRow && len(q.outer) == 0
 	rows := q.collect(func(x *execution, set *rowSet) bool {
 		x.project(members, member)
 		set.hasNull = set.hasNull || slices.ContainsFunc(x.values(member), row.Value.IsNull)
-		if x.firstTime(&set.members, x.values(member)...) && isRow {
+		if isNew := x.firstTime(&set.members, x.values(member)...); isNew && isRow {
 			set.rows = append(set.rows, x.keep(x.values(member)))
+		} else if isNew && indexable {
+			set.elements = append(set.elements, x.keep(x.values(member))...)
 		}
 		return true
 	})
 
-	return newExpr(opSubquery, types.Bool, slices.Concat(operands, q.outer), func(x *execution) row.Value {
+	e := newExpr(opSubquery, types.Bool, slices.Concat(operands, q.outer), func(x *execution) row.Value {
 		x.project(operands, wanted)
 		values, set := x.values(wanted), rows(x)
 		var key []byte
@@ -134,4 +137,10 @@ func (b *binder) inSubquery(operands []*expr, q *relation) *expr {
 		}
 		return row.NewBool(false)
 	})
+	if indexable {
+		element := newExpr(opElement, members[0].Type, nil, func(x *execution) row.Value { return x.slots[member.from] })
+		equality := &expr{op: "=", args: []*expr{operands[0], element}} // only for planning
+		e.anyOf = &alternatives{equality, member.from, func(x *execution) []row.Value { return rows(x).elements }}
+	}
+	return e
 }

@@ -70,3 +70,14 @@ selec 1 --> ERROR 42601
 select 'x'::char(3)::bytea --> (\\x782020)
 select '3e-500'::float8 --> ERROR 22003
 select '0e-500'::float8 --> (0)
+
+-- IN with a subquery searches an index for each distinct value.
+create table wanted (id smallint primary key, c char(3) unique, n numeric(4,1) unique, d date unique) --> CREATE TABLE
+insert into wanted values (1, 'a', 1.5, '2000-01-01'), (2, 'b', 2, '2000-01-02'), (3, null, null, null) --> INSERT 0 3
+select id from wanted where id in (values (2), (null), (2), (3000000000), (1)) order by id --> (1) (2)
+select id from wanted where c in (select 'a  '::char(5)) --> (1)
+select id from wanted where n in (values (1.50), (1.54), (2), (1e9)) order by id --> (1) (2)
+select id from wanted where d in (values (timestamp '2000-01-01'), (timestamp '2000-01-02 01:00')) --> (1)
+select id from wanted where id in (select 1 where false) --> SELECT 0
+select id from wanted where id not in (select 1) order by id --> (2) (3)
+update wanted set id = id + 10 where id in (select id from wanted where id < 3) --> UPDATE 2

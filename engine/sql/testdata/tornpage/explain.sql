@@ -10,3 +10,6 @@ explain select distinct b from t order by b --> (Sort) (  ->  Unique) (        -
 explain select * from t x join t y on x.id = y.b where y.s = 'x' --> (Nested Loop) (  ->  Index Scan using t_s_idx on t y) (  ->  Index Scan using t_pkey on t x)
 explain select * from t x left join t y on x.b = y.b --> (Nested Loop Left Join) (  ->  Seq Scan on t x) (  ->  Hash Lookup) (        ->  Seq Scan on t y)
 explain (costs off) delete from t where id = (select max(a) from t) --> (Delete on t) (  ->  Index Scan using t_pkey on t) (  ->  SubPlan) (        ->  Aggregate) (              ->  Seq Scan on t)
+explain delete from t where id in (select b from t where s = 'x' for update skip locked) --> (Delete on t) (  ->  Index Scan using t_pkey on t) (  ->  SubPlan) (        ->  LockRows) (              ->  Index Scan using t_s_idx on t)
+explain select * from t x where id in (select b from t where a = x.a) --> (Seq Scan on t x) (SubPlan) (  ->  Index Scan using ab on t)
+explain select * from t x join t y on x.b = y.b where y.id in (select 1) --> (Nested Loop) (  ->  Seq Scan on t x) (  ->  Hash Lookup) (        ->  Index Scan using t_pkey on t y) (SubPlan) (  ->  Result)
