@@ -132,15 +132,15 @@ type node struct {
 type execution struct {
 	pgerr.First
 	*Context
-	slots    []row.Value
-	params   []row.Value
-	snapshot db.SnapshotMode
-	cached   map[*node]*rowSet // results of uncorrelated subqueries and hashed inputs
-	upserted map[string]bool   // keys that ON CONFLICT DO UPDATE has written
-	events   []event           // waiting for the end of the statement
-	largest  map[*producer]int // see track
-	assigned producer          // of the values that triggers assign
-	lasting  int               // reserved bytes that release must leave
+	slots       []row.Value
+	params      []row.Value
+	snapshot    db.SnapshotMode
+	cached      map[*node]*rowSet // results of uncorrelated subqueries and hashed inputs
+	writtenKeys map[string]bool   // see writer.remember
+	events      []event           // waiting for the end of the statement
+	largest     map[*producer]int // see track
+	assigned    producer          // of the values that triggers assign
+	lasting     int               // reserved bytes that release must leave
 }
 
 func (x *execution) values(s span) []row.Value { return x.slots[s.from:s.to] }

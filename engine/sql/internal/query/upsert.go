@@ -52,6 +52,7 @@ func (b *binder) onConflict(w *writer, target *source, name *ast.RangeVar, n *as
 	b.declare("", "excluded", columnsOf(w.table), w.next.from)
 	m.assigned = b.allocate(len(n.TargetList))
 	b.assignments(m, n.TargetList)
+	w.upserts, m.upserts = true, true
 	u.update, u.where = m, b.conditions(n.WhereClause, "WHERE")
 	if !slices.ContainsFunc(m.columns, w.table.IsKeyColumn) {
 		u.existing.strength = db.LockNoKeyUpdate
@@ -101,7 +102,6 @@ func (u *upsert) write(x *execution, c change, emit func() bool) bool {
 			return u.resolve(x, index, emit)
 		}
 		if x.Err == nil && u.tryInsert(x, c.next) {
-			u.remember(x, u.inserter)
 			return u.inserter.written(x, c) && emit()
 		}
 	}
@@ -185,13 +185,18 @@ func (u *upsert) tryInsert(x *execution, values []row.Value) bool {
 	return false
 }
 
-// remember records the keys of a row that DO UPDATE must not change again in this statement.
-func (u *upsert) remember(x *execution, w *writer) {
-	for _, index := range u.arbiters {
-		if u.update != nil {
-			x.firstTime(&x.upserted, append(w.storedKey(x, index), row.NewText(index.Name))...)
+// remember records the unique keys of the row being written, which DO UPDATE must not change again in this statement.
+func (w *writer) remember(x *execution) {
+	for i := range w.table.Indexes {
+		if index := &w.table.Indexes[i]; index.Unique {
+			x.firstTime(&x.writtenKeys, w.qualifiedKey(x, index)...)
 		}
 	}
+}
+
+// qualifiedKey is storedKey with the table and the index.
+func (w *writer) qualifiedKey(x *execution, index *catalog.Index) []row.Value {
+	return append(w.storedKey(x, index), row.NewInt8(w.table.ID), row.NewText(index.Name))
 }
 
 func (u *upsert) resolve(x *execution, index *catalog.Index, emit func() bool) bool {
@@ -200,18 +205,15 @@ func (u *upsert) resolve(x *execution, index *catalog.Index, emit func() bool) b
 		return x.Err == nil
 	}
 	var key []byte
-	for _, v := range append(u.inserter.storedKey(x, index), row.NewText(index.Name)) {
+	for _, v := range u.inserter.qualifiedKey(x, index) {
 		key = appendKey(key, v)
 	}
-	if x.upserted[string(key)] {
+	if x.writtenKeys[string(key)] {
 		x.Fail(pgerr.CardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time")
 	}
 	if !x.holds(u.where) || !x.project(m.values, m.assigned) {
 		return x.Err == nil
 	}
 	m.returning, m.returned, m.result = u.inserter.returning, u.inserter.returned, u.inserter.result
-	return m.write(x, func() bool {
-		u.remember(x, m.writer)
-		return emit()
-	})
+	return m.write(x, emit)
 }

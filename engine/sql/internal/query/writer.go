@@ -27,6 +27,7 @@ type writer struct {
 	returned      span // the slots that RETURNING reads
 	result        span
 	conflict      *upsert // of INSERT ... ON CONFLICT
+	upserts       bool    // it writes for ON CONFLICT DO UPDATE
 	freeze        bool    // COPY has the option FREEZE
 }
 
@@ -212,6 +213,9 @@ func (w *writer) hasAfterEvents() bool { return len(w.after)+len(w.parents)+len(
 
 // written records a change and computes RETURNING.
 func (w *writer) written(x *execution, c change) bool {
+	if c.next != nil && (w.upserts || x.snapshot == db.PinnedSnapshot) { // with WITH, another part may be a DO UPDATE
+		w.remember(x)
+	}
 	if w.hasAfterEvents() {
 		x.reserve(valueOverhead)
 		x.events = append(x.events, event{change{x.keep(c.old), x.keep(c.next)}, w})

@@ -34,6 +34,12 @@ with u as (update t set v = 3, k = 7 where id = 2 returning id) delete from t wh
 with a as (update t set v = 4 where id = 3), b as (update t set v = 5 where id = 3) select 1 --> (1)
 with u as (update t set k = 1 where id = 1 returning id) select id from t where id in (select id from u) for update --> SELECT 0
 select * from t order by id --> (1,1,2) (2,7,3) (3,1,5)
+with u as (update t set v = 0 where id = 1 returning id) insert into t select id, 0, 0 from u on conflict (id) do update set v = 9 --> ERROR 21000
+with i as (insert into t values (9, 0, 0) returning id) insert into t select id, 0, 0 from i on conflict (id) do update set v = 9 --> ERROR 21000
+with i as (insert into t values (2, 0, 0) on conflict (id) do update set v = 9) update t set v = 0 where id = 2 --> ERROR 21000
+with u as (update t set id = 9 where id = 1 returning id) insert into t select id, 0, 0 from u on conflict (id) do update set v = 9 --> ERROR 21000
+with u as (update t set v = v where id = 1 returning id) insert into t select id + 1, 0, 0 from u on conflict (id) do update set v = t.v returning * --> (2,7,3)
+with u as (update t set v = v where id = 1 returning id) insert into t select id, 0, 0 from u on conflict do nothing --> INSERT 0 0
 
 -- Foreign keys are checked after the last part.
 create table child (id int references t) --> CREATE TABLE
