@@ -10,6 +10,7 @@ type chain struct {
 	p     *page.Page
 	off   uint16
 	prior uint32 // Xmax of the version before
+	ender uint32 // the last committed Xmax that alive has passed
 	steps int    // versions given
 	first bool   // off is where the chain begins
 	bad   uint16 // a line pointer in the chain that claims to have a tuple and has none
@@ -110,6 +111,7 @@ func (c *chain) alive(x Xact) (off uint16, t page.Tuple, wait, ask uint32) {
 		case Aborted:
 			return off, t, 0, 0
 		}
+		c.ender = xmax
 	}
 }
 

@@ -165,6 +165,7 @@ type Dirty struct {
 	Row   Row
 	Found bool
 	Wait  uint32 // not 0: whether the row lives depends on how this XID ends
+	Ender uint32 // unless Found: the committed XID that has ended the chain's last version, if any
 }
 
 // Alive looks, without a snapshot, for a version in the chain at root that
@@ -179,7 +180,7 @@ func (h *Heap) Alive(x Xact, root page.TID, dst []byte) (d Dirty, err error) {
 		off, t, wait, ask := c.alive(x)
 		h.m.Charge(host.WorkTuple, c.steps)
 		if t == nil && ask == 0 {
-			err = h.endOf(&c, root)
+			d.Ender, err = c.ender, h.endOf(&c, root)
 		}
 		if t != nil {
 			d = Dirty{Found: true, Wait: wait,

@@ -226,7 +226,7 @@ func (c *conversation) step(name, text, level string) string {
 
 	c.transcript = append(c.transcript, fmt.Sprint("tornpage: ", got))
 	switch {
-	case has(got, "40001") && (level == "serializable" || level == "repeatable read" && has(want, "23503")):
+	case has(got, "40001") && level == "serializable":
 		return extraFailure
 	case has(want, "40001") && level == "serializable":
 		return pageConflict

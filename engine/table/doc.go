@@ -28,6 +28,7 @@
 //	    An update that keeps the key adds its entry under the lock too. Otherwise
 //	    it could commit between a check's index lookup and its heap fetch, and the
 //	    check would find the old version dead and never see the new one.
+//	    At serializable, a key that was given up after the snapshot is ErrConflict.
 //	R4  An entry is added after its heap tuple, and removed (by vacuum) before
 //	    the tuple's line pointer is given up. A crash leaves tuples without
 //	    entries or entries to dead tuples, never of a transaction that commits.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"tornpage/engine/heap"
 	"tornpage/engine/row"
 	"tornpage/engine/txn"
 )
@@ -61,6 +62,7 @@ func (t *Table) tryClaim(x *txn.Xact, w *work, skip func(*Index) bool) (wait uin
 // judge looks at the rows that the entries in w.tids lead to. An entry may be
 // of a row that is gone, and its place another row's by now.
 func (t *Table) judge(x *txn.Xact, w *work, ix *Index, entry []byte) (wait uint32, err error) {
+	freedAfterSnapshot := false
 	for _, tid := range w.tids {
 		t.m.Mark("table.unique-check-fetch")
 		d, err := t.heap.Alive(x, tid, w.rival)
@@ -68,6 +70,7 @@ func (t *Table) judge(x *txn.Xact, w *work, ix *Index, entry []byte) (wait uint3
 			return 0, err
 		}
 		if !d.Found {
+			freedAfterSnapshot = freedAfterSnapshot || x.Level() == txn.Serializable && d.Ender != 0 && x.SeesCommitted(d.Ender) == heap.No
 			continue
 		}
 		w.rival = d.Row.Tuple
@@ -82,6 +85,11 @@ func (t *Table) judge(x *txn.Xact, w *work, ix *Index, entry []byte) (wait uint3
 		default:
 			return 0, t.violation(ix, entry)
 		}
+	}
+
+	// Taking the key would put x after a commit that its reads come before.
+	if freedAfterSnapshot {
+		return 0, ErrConflict
 	}
 	return 0, nil
 }

@@ -133,18 +133,30 @@ func (k *foreignKey) parentChanged(x *execution, c change) {
 
 // requireNoOrphans fails if a child refers to a removed key. With NO ACTION, another parent may have the key now.
 func (k *foreignKey) requireNoOrphans(x *execution, key []row.Value, action catalog.Action) {
-	exists := func(text string) bool { return x.runInternal(text, k.parentTypes, key, db.LatestSnapshot) > 0 }
-	orphaned := func() bool { return exists(k.findChild) && (action == catalog.Restrict || !exists(k.findParent)) }
-	if !orphaned() {
-		return
+	exists := func(text string, snapshot db.SnapshotMode) bool {
+		return x.runInternal(text, k.parentTypes, key, snapshot) > 0
+	}
+	orphaned := func(snapshot db.SnapshotMode) bool {
+		return exists(k.findChild, snapshot) && (action == catalog.Restrict || !exists(k.findParent, snapshot))
+	}
+	present := db.LatestSnapshot
+	if x.Level == db.ReadCommitted {
+		present = db.DefaultSnapshot // it is as new, and lasts until the row that it finds is locked
 	}
 
 	// Another transaction may be removing the children. Wait for it, and look again.
-	x.runInternal(k.lockChild, k.parentTypes, key, db.DefaultSnapshot)
-	if orphaned() {
-		e := k.violation("update or delete", k.parent)
-		e.Detail = fmt.Sprintf("Key %s is still referenced from table %q.", formatKey(x.Zone, k.ParentColumns, k.parentTypes, key), k.child.Name)
-		x.Check(e)
+	if orphaned(db.LatestSnapshot) {
+		exists(k.lockChild, present)
+		if orphaned(db.LatestSnapshot) {
+			e := k.violation("update or delete", k.parent)
+			e.Detail = fmt.Sprintf("Key %s is still referenced from table %q.", formatKey(x.Zone, k.ParentColumns, k.parentTypes, key), k.child.Name)
+			x.Check(e)
+		}
+	}
+
+	// At serializable the check is a read like any other, and must also pass in the transaction's snapshot.
+	if x.Err == nil && x.Level == db.Serializable && orphaned(db.DefaultSnapshot) {
+		x.Fail(pgerr.SerializationFailure, "could not serialize access due to a concurrent change of table %q", k.child.Name)
 	}
 }
 

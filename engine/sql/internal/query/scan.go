@@ -206,10 +206,7 @@ func (s *scan) address(x *execution, st *db.Stmt) bool {
 // lock locks the row in the slots and loads its latest version. It reports whether
 // the row still exists and satisfies the conditions, and whether it has changed.
 func (s *scan) lock(x *execution) (found, changed bool) {
-	st := db.Stmt{Kind: db.Get, ForUpdate: true, WithRowID: true, LogLockIfChanged: s.changing, Strength: s.strength}
-	if x.snapshot == db.PinnedSnapshot {
-		st.Snapshot = x.snapshot
-	}
+	st := db.Stmt{Kind: db.Get, ForUpdate: true, WithRowID: true, LogLockIfChanged: s.changing, Strength: s.strength, Snapshot: x.snapshot}
 	if s.changesKey != nil && s.changesKey(x) {
 		st.Strength = db.LockUpdate
 	}

@@ -76,3 +76,35 @@ b: begin; select count(*) from t where id = 2200 --> (0)
 a: select v from t where id = 1 --> (4)
 b: update t set v = 7 where id = 1; commit --> COMMIT
 a: commit --> ERROR 40001
+
+-- A key that was given up after the snapshot cannot be taken.
+create table u (id int primary key, k int unique, live bool); create unique index on u (live) where live --> CREATE INDEX
+insert into u values (1, 1, false), (2, 2, false), (3, 3, false), (4, 4, true), (5, 5, false) --> INSERT 0 5
+a: begin; select id from u where k = 1 --> (1)
+b: delete from u where k = 1 --> DELETE 1
+a: insert into u values (11, 1) --> ERROR 40001
+a: rollback --> ROLLBACK
+a: begin; select id from u where id = 2 --> (2)
+b: begin; delete from u where id = 2 --> DELETE 1
+a: insert into u values (12, 2) on conflict do nothing --> waits
+b: commit --> COMMIT
+a: ... --> ERROR 40001
+a: rollback --> ROLLBACK
+a: begin; select id from u where live --> (4)
+b: update u set live = false where id = 4 --> UPDATE 1
+a: update u set live = true where id = 5 --> ERROR 40001
+a: rollback --> ROLLBACK
+
+-- A key that is still taken is a duplicate, and one that the snapshot shows free can be taken.
+a: begin; select id from t where id = 1 --> (1)
+b: update u set id = 13 where id = 3 --> UPDATE 1
+a: insert into u values (14, 3) --> ERROR 23505
+a: rollback --> ROLLBACK
+a: begin; delete from u where k = 3; insert into u values (1, 1), (3, 3); commit --> COMMIT
+
+-- Workers that claim different rows do not fail each other.
+insert into u select id, id from generate_series(100, 2100) id; analyze u --> ANALYZE
+a: begin; update u set live = false where id in (select id from u where id = 100 for update skip locked) --> UPDATE 1
+b: begin; update u set live = false where id in (select id from u where id = 2000 for update skip locked) --> UPDATE 1
+a: commit --> COMMIT
+b: commit --> COMMIT
