@@ -13,6 +13,9 @@ func (b *binder) planSource(s *source, conditions []*expr, repeated bool) *node 
 		return b.planJoin(s, conditions, repeated)
 	}
 	if s.table == nil {
+		if p := s.derived.pushdown; p != nil {
+			p.accept(conditions)
+		}
 		if repeated && len(s.derived.outer) == 0 {
 			own, others := equalities(s, conditions)
 			return filterNode(hashNode(s.derived.node, s.slots, own, others), conditions)

@@ -25,6 +25,11 @@ func (b *binder) planSelect(s *selection) *relation {
 	if s.grouped {
 		n = filterNode(groupNode(n, s.from.slots, s.groupBy, b.scope.aggregates), s.having)
 	}
+	var pushed *pushdown
+	if hasEffects := s.locking || slices.ContainsFunc(s.targets, isVolatile); hasEffects && s.limit == nil && s.offset == nil {
+		pushed = &pushdown{targets: s.targets, slots: targets}
+		n = pushed.node(n)
+	}
 	sorts := s.order != nil && (sc == nil || !sc.ordered)
 	early, late := s.targets, []int(nil)
 	if sorts && !s.distinct {
@@ -50,7 +55,7 @@ func (b *binder) planSelect(s *selection) *relation {
 	if s.limit != nil || s.offset != nil {
 		n = limitNode(n, cmp.Or(s.limit, null()), cmp.Or(s.offset, null()))
 	}
-	return &relation{node: n, columns: s.columns, result: span{targets.from, targets.from + len(s.columns)}, outer: b.scope.outer}
+	return &relation{node: n, columns: s.columns, result: span{targets.from, targets.from + len(s.columns)}, outer: b.scope.outer, pushdown: pushed}
 }
 
 // postponeVolatile replaces with NULL the volatile targets that are not sort keys, and returns

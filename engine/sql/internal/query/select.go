@@ -17,10 +17,11 @@ import (
 
 // relation is a bound query.
 type relation struct {
-	node    *node
-	columns []types.Column
-	result  span    // the slots of the columns
-	outer   []*expr // columns of enclosing queries that it uses
+	node     *node
+	columns  []types.Column
+	result   span      // the slots of the columns
+	outer    []*expr   // columns of enclosing queries that it uses
+	pushdown *pushdown // nil unless a row that the enclosing query rejects would have side effects
 }
 
 type sortKey struct {
