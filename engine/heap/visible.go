@@ -61,6 +61,12 @@ func xmaxOf(t page.Tuple) uint32 {
 	return t.Xmax()
 }
 
+// UpdatedKeepingKeys reports whether a visible version has a successor with the same unique keys, committed or not.
+func UpdatedKeepingKeys(t page.Tuple, fates Fates) bool {
+	xmax := xmaxOf(t)
+	return xmax != 0 && t.Infomask2()&page.KeysUpdated == 0 && fates.Fate(xmax) != Aborted && fates.Fate(xmax) != AskFate
+}
+
 // visible decides for one version.
 func visible(t page.Tuple, v View) (verdict Verdict, ask uint32) {
 	if verdict, ask = made(t, v); verdict != Yes {

@@ -213,6 +213,12 @@ func (ix *Index) releaseKey() {
 
 // lockLatest locks the row of a visible version and returns its latest version.
 func (t *Table) lockLatest(x *txn.Xact, w *work, r heap.Row) (heap.Row, bool, error) {
+	// PostgreSQL waits for the newer versions even under NOWAIT and SKIP LOCKED.
+	if owner := x.Owner(); owner.NoRowWait && w.strength == heap.ForKeyShare && heap.UpdatedKeepingKeys(r.Tuple, x) {
+		owner.NoRowWait = false
+		defer func() { owner.NoRowWait = true }()
+	}
+
 	t.chooseStrength(w, r)
 	if err := t.acquire(x, w, r); err != nil {
 		return r, false, err

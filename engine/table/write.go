@@ -41,6 +41,7 @@ func (t *Table) insert(x *txn.Xact, values []row.Value, confirm bool) error {
 	if err != nil {
 		return err
 	}
+	t.env.Locks.ClearRow(txn.RowLock(t.rel, tid))
 	if err := t.addEntries(w, xid, tid); err != nil || !confirm {
 		return err
 	}
@@ -209,7 +210,7 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 	if err != nil || res != heap.Done || wasHot {
 		return res, err
 	}
-	if err := t.env.Locks.MoveRow(x.Owner(), txn.RowLock(t.rel, r.Root), txn.RowLock(t.rel, tid)); err != nil {
+	if err := t.env.Locks.MoveRow(x.Owner(), xid, txn.RowLock(t.rel, r.Root), txn.RowLock(t.rel, tid)); err != nil {
 		return res, err
 	}
 	if hot { // but there was no room on the page

@@ -88,8 +88,6 @@
 //   - Which transaction of a cycle is refused, other than that it is the one
 //     that would close it.
 //   - That a request for a table lock is never passed: see Acquire.
-//   - That a lock ForKeyShare delays only its own row. It stays on the place
-//     that an update has moved the row from, which another row may come to take.
 //   - That memory is bounded by what runs now: the end of each XID is kept for
 //     as long as some snapshot is older, at 16 bytes an XID (see Horizon).
 //

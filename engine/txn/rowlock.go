@@ -16,20 +16,38 @@ func (l *LockTable) AcquireRow(o *Owner, id LockID, mode Mode) error {
 		return err
 	}
 
-	// PostgreSQL waits for the newer versions even under NOWAIT and SKIP LOCKED.
-	noWait := o.NoRowWait
-	o.NoRowWait = false
-	for err == nil && l.find(id).moved {
-		id = l.find(id).movedTo
+	for k := l.find(id); err == nil && l.isMoving(k); k = l.find(id) {
+		id = k.movedTo
 		err = l.Acquire(o, id, mode)
 	}
-	o.NoRowWait = noWait
 	return err
 }
 
-// MoveRow records that o has updated a row whose lock it holds, and that the new version has
-// another lock. Those who hold the old lock ForKeyShare get the new one too.
-func (l *LockTable) MoveRow(o *Owner, from, to LockID) error {
+// isMoving reports whether a running transaction has given the row of k, which may be nil, another lock.
+func (l *LockTable) isMoving(k *lock) bool {
+	return k != nil && k.movedBy != 0 && l.t.Running(k.movedBy)
+}
+
+// ClearRow is called when a new version takes a place. It drops the locks ForKeyShare that have stayed
+// there since an update moved their row away, or was rolled back.
+func (l *LockTable) ClearRow(id LockID) {
+	k := l.find(id)
+	if k == nil {
+		return
+	}
+	for h := k.first; h != nil; {
+		next := h.lockNext
+		if h.mode == ForKeyShare && h.owner.lock != k { // a waiter's place in the queue depends on what it holds
+			l.drop(h)
+		}
+		h = next
+	}
+}
+
+// MoveRow records that o has updated under xid a row whose lock it holds, and that the new
+// version has another lock. Those who hold the old lock ForKeyShare get the new one too.
+func (l *LockTable) MoveRow(o *Owner, xid uint32, from, to LockID) error {
+	l.ClearRow(to)
 	old := l.find(from)
 	if old.granted[ForKeyShare] > 0 {
 		// Somebody may still hold the lock for a row that was in the new place before.
@@ -37,7 +55,7 @@ func (l *LockTable) MoveRow(o *Owner, from, to LockID) error {
 			return err
 		}
 	}
-	old.moved, old.movedTo = true, to
+	old.movedBy, old.movedTo = xid, to
 
 	for h := old.first; h != nil; h = h.lockNext {
 		if h.mode != ForKeyShare || h.owner == o || l.Holds(h.owner, to, ForKeyShare) {

@@ -65,6 +65,10 @@ b: ... --> DELETE 1
 a: select tag from p where id = 3 for key share skip locked --> waits
 b: commit --> COMMIT
 a: ... --> SELECT 0
+b: begin; update p set v = 1 where id = 4; select id from p where id = 4 for update --> (4)
+a: select v from p where id = 4 for key share nowait --> waits
+b: rollback --> ROLLBACK
+a: ... --> (0)
 
 -- A shared lock passes those who wait for an exclusive one.
 a: begin; select id from p where id = 4 for share --> (4)
@@ -120,3 +124,36 @@ insert into p (id) values (8) on conflict (id) do update set v = 8 --> INSERT 0 
 b: insert into p (id) values (8) on conflict (id) do update set name = p.name --> waits
 a: rollback --> ROLLBACK
 b: ... --> INSERT 0 1
+
+-- A child that is left makes the delete of its parent a violation, whatever became of the other children.
+insert into c values (10, 9) --> INSERT 0 1
+a: begin isolation level repeatable read; select count(*) from c --> (5)
+b: begin; delete from c where id = 10; insert into c values (11, 9) --> INSERT 0 1
+a: delete from p where id = 9 --> waits
+b: commit --> COMMIT
+a: ... --> ERROR 23503
+a: rollback --> ROLLBACK
+
+-- A lock does not pass to a row that takes the place which the locked row has left.
+create table m (id int primary key, tag int); create index on m (tag); insert into m values (1, 0), (2, 0) --> INSERT 0 2
+b: begin; update m set tag = 1 --> UPDATE 2
+a: begin; select id from m order by id for key share --> (1) (2)
+b: commit --> COMMIT
+a: select count(*) from m --> (2)
+vacuum m --> VACUUM
+insert into m values (3, 0) --> INSERT 0 1
+update m set tag = 2 where id = 3 --> UPDATE 1
+delete from m where id = 3 returning id --> (3)
+select id from m for update skip locked --> SELECT 0
+a: rollback --> ROLLBACK
+
+-- A condition on a subquery in FROM keeps it from locking other rows, unless it has a LIMIT or is in WITH.
+a: begin; select * from (select id from m for update) x where id = 2 --> (2)
+select id from m for update skip locked --> (1)
+a: rollback; begin; select * from (select id from m order by id limit 2 for update) x where id = 2 --> (2)
+select id from m for update skip locked --> SELECT 0
+a: rollback; begin; with x as (select id from m for update) select * from x where id = 2 --> (2)
+select id from m for update skip locked --> SELECT 0
+a: rollback; begin; select * from (select id, pg_try_advisory_xact_lock(id) got from m) x where got and id = 2 --> (2,t)
+select id, pg_try_advisory_xact_lock(id) from m order by id --> (1,t) (2,f)
+a: rollback --> ROLLBACK
