@@ -82,6 +82,8 @@ func (b *binder) function(name string, args []*expr) *expr {
 		return b.arithmetic("%", args[0], args[1])
 	case name == "concat" && len(args) > 0:
 		return b.concat(args)
+	case name == "timezone" && len(args) == 2 && args[0].Type == types.Interval:
+		b.Unsupported("an interval as a time zone")
 	case name == "timezone" && len(args) == 2: // the second argument alone selects the overload
 		args[0] = b.cast(args[0], types.Column{Name: "zone", Type: types.Text}, types.Implicit)
 	case name == "set_config":

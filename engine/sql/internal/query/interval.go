@@ -130,6 +130,8 @@ func (b *binder) makeInterval(n *ast.FuncCall) *expr {
 		if named := arg.GetNamedArgExpr(); named != nil {
 			b.Use(named, "Arg", "Name", "Argnumber")
 			i, arg = slices.Index(names, named.Name), named.Arg
+		} else if i > 0 && n.Args[i-1].GetNamedArgExpr() != nil {
+			b.Fail(pgerr.SyntaxError, "positional argument cannot follow named argument")
 		}
 		if i < 0 || i >= len(args) || args[i] != zero {
 			b.Fail(pgerr.UndefinedFunction, "function make_interval with these arguments does not exist")

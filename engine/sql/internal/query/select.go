@@ -251,7 +251,7 @@ func (b *binder) locking(s *selection, clauses []*ast.Node) {
 		clause := item.GetLockingClause()
 		b.Use(clause, "Strength", "WaitPolicy")
 		if s.from.table == nil || s.grouped || s.distinct {
-			b.Unsupported("FOR UPDATE or FOR SHARE with a join, view, aggregate or DISTINCT")
+			b.Unsupported("FOR UPDATE or FOR SHARE without a table, or with a join, subquery, view, aggregate or DISTINCT")
 		} else {
 			b.Check(b.names.Require(s.from.table, catalog.Update))
 		}

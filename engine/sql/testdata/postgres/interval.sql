@@ -78,3 +78,4 @@ select extract(dow from interval '1 day') --> ERROR 0A000
 select extract(fortnight from now()) --> ERROR 22023
 select date_trunc('week', interval '1 day') --> ERROR 0A000
 select date_trunc('epoch', now()) --> ERROR 22023
+select make_interval(secs => 1, 2) --> ERROR 42601

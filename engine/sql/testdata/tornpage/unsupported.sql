@@ -8,7 +8,11 @@ select sum(v order by id) from t --> ERROR 0A000 ORDER BY in an aggregate is not
 select v from t group by rollup (v) --> ERROR 0A000 GROUPING SETS, ROLLUP or CUBE is not supported
 select * from t order by v using < --> ERROR 0A000 ORDER BY USING is not supported
 select * from t order by v fetch first 1 row with ties --> ERROR 0A000 WITH TIES is not supported
-select * from t, t u for share --> ERROR 0A000 FOR UPDATE or FOR SHARE with a join, view, aggregate or DISTINCT is not supported
+select * from t, t u for share --> ERROR 0A000 FOR UPDATE or FOR SHARE without a table, or with a join, subquery, view, aggregate or DISTINCT is not supported
+select 1 for update --> ERROR 0A000 FOR UPDATE or FOR SHARE without a table, or with a join, subquery, view, aggregate or DISTINCT is not supported
+select (id, v) is null from t --> ERROR 0A000 a row constructor is not supported
+select now() at time zone interval '1 hour' --> ERROR 0A000 an interval as a time zone is not supported
+select date_trunc('day', now(), 'UTC') --> ERROR 0A000 the function date_trunc with arguments of types [text timestamp with time zone text] is not supported
 select * from t tablesample system (1) --> ERROR 0A000 TABLESAMPLE is not supported
 select * from t a full join t b on true --> ERROR 0A000 FULL JOIN is not supported
 select * from t a natural join t b --> ERROR 0A000 NATURAL JOIN is not supported
