@@ -43,7 +43,8 @@ func (t *Transaction) commitStatements(extended bool) []*Statement {
 	if t.schema.cfg.NoSnapshots {
 		lock, record = unchecked("UPDATE commit_lock SET n = n + 1"), "INSERT INTO commits SELECT %s, n FROM commit_lock"
 	} else if t.schema.has(advisoryLocks) {
-		lock = unchecked("SELECT pg_advisory_xact_lock(1)")
+		// If two transactions get the advisory lock, the second finds the row locked and divides by zero.
+		lock = unchecked("SELECT pg_advisory_xact_lock(1), (SELECT 1 / count(*) FROM (SELECT FROM commit_lock FOR UPDATE SKIP LOCKED) free)")
 	}
 	id := strconv.FormatInt(t.ID, 10)
 	insert := &Statement{Text: fmt.Sprintf(record, id), Parameterized: fmt.Sprintf(record, "$1::bigint"), Params: [][]byte{[]byte(id)}}
