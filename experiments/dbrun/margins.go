@@ -14,7 +14,7 @@ type Margins struct {
 	// Both are empty if crashes or a failover can lose a commit by themselves.
 	Disks []string `json:"lost_disks"`
 	Zones []string `json:"lost_zones"`
-	// Servers are those whose failure can stop new commits, at least until a repair.
+	// Servers are those whose failure can stop new commits or the writer's recovery, at least until a repair.
 	Servers []string `json:"failed_servers"`
 }
 

@@ -6,7 +6,7 @@ import (
 )
 
 // marginMetrics are the fewest lost disks and zones that can lose a commit, and the fewest failed
-// servers that stop commits. They follow from the design, and a study has them if its axes name one.
+// servers that stop commits or a recovery. They follow from the design, and a study has them if its axes name one.
 var marginMetrics = []Metric{
 	{Key: "disks_to_lose_commit", Name: "disk margin", Unit: "disks"},
 	{Key: "zones_to_lose_commit", Name: "zone margin", Unit: "zones"},

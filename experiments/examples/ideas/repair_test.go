@@ -26,8 +26,17 @@ func wrongRepairs() []scenario.Design {
 
 	onlyFirst := func(p *storage.SuspectPage) { p.Logged = p.Logged[:min(1, len(p.Logged))] }
 	withoutLast := func(p *storage.SuspectPage) { p.Logged = p.Logged[:max(0, len(p.Logged)-1)] }
+	oneHalfEach := func(p *storage.SuspectPage) {
+		for i, logged := range p.Logged {
+			p.Logged[i].Data = logged.Data[:1+4096]
+		}
+	}
+	halves := func() storage.ImagePolicy { return partsPolicy(4096) }
+
+	// Most first changes of a page log both halves, so with a standby 30 seeds are too few for onlyFirst.
 	return slices.Concat(
-		with("halves-only-first", func() storage.ImagePolicy { return partsPolicy(4096) }, onlyFirst),
+		with("halves-only-first", halves, onlyFirst)[:1],
+		with("halves-one-each", halves, oneHalfEach),
 		with("allranges-without-last", func() storage.ImagePolicy { return rangesPolicy(true) }, withoutLast),
 	)
 }

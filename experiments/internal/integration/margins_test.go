@@ -3,6 +3,7 @@ package integration_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,9 +72,10 @@ func TestRunsConfirmMargins(t *testing.T) {
 				require.True(t, keepsCommits(inZones(margins.Zones[1:])))
 			}
 
-			// It reports whether a write commits in the last second of an outage.
+			// It reports whether a write commits in the last second of an outage, in which the writer restarts.
+			header = strings.Replace(header, "degrade=200ms", "degrade=10s", 1)
 			commitsWithout := func(failed []string) bool {
-				steps := "at 3s quiet\n"
+				steps := "at 400ms for 10ms kill db\nat 3s quiet\n"
 				for _, machine := range machinesOf(failed) {
 					steps += "at 300ms for 2700ms power-off " + machine + "\n"
 				}

@@ -135,7 +135,7 @@ func describeMargins(m dbrun.Margins) []scenario.Fact {
 	if len(m.Disks) > 0 {
 		durability = fmt.Sprintf("losing %s or %s can lose an acknowledged commit", format.Plural(len(m.Disks), "disk"), format.Plural(len(m.Zones), "zone"))
 	}
-	availability := format.Plural(len(m.Servers), "failed server") + " with disks can stop new commits"
+	availability := format.Plural(len(m.Servers), "failed server") + " with disks can stop new commits or the writer's recovery"
 	return []scenario.Fact{{Name: "durability", Value: durability}, {Name: "availability", Value: availability}}
 }
 
