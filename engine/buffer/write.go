@@ -33,7 +33,9 @@ func (p *Pool) DirtyCount() (n int) {
 	return n
 }
 
-func (f *Frame) isUnwritten() bool { return f.mapped && (f.dirty || f.writing) }
+func (f *Frame) isUnwritten() bool {
+	return f.mapped && (f.dirty || f.writing)
+}
 
 // Checkpoints counts those that storage has begun: the calls of Dirty.
 func (p *Pool) Checkpoints() uint64 { return p.asked }
