@@ -70,6 +70,9 @@ type Table struct {
 	reclaimed uint64 // heap.Stats.Reclaimed when it was last applied to Counters
 
 	Counters vacuum.Counters // the caller tells of transactions that ended
+
+	// IndexedVersions counts the row versions that have got index entries in this boot. A HOT update needs none.
+	IndexedVersions uint64
 }
 
 // Index is one index of a table.

@@ -81,6 +81,7 @@ func (t *Table) entries(w *work, values []row.Value) {
 }
 
 func (t *Table) addEntries(w *work, xid uint32, tid page.TID) error {
+	t.IndexedVersions++
 	for i, ix := range t.indexes {
 		if len(w.entry[i]) == 0 {
 			continue

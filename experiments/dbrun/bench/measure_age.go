@@ -21,17 +21,19 @@ func (m *meter) awaitsFirstVacuum(tables firstVacuums) (awaits bool) {
 	}
 
 	for _, t := range m.backlogs.engine.OpenTables() {
-		rows, dead := tables[t], t.Counters.Dead
-		deadLimit := m.Settings.Compute.Auto.Policy.DeadLimit(t.Counters)
-		rows.wasVacuumed = rows.wasVacuumed || rows.wasDue && dead <= deadLimit
-		rows.wasDue = dead > deadLimit
+		rows, deadLimit := tables[t], m.Settings.Compute.Auto.Policy.DeadLimit(t.Counters)
+		isDue := t.Counters.Dead > deadLimit
+		rows.wasVacuumed, rows.wasDue = rows.wasVacuumed || rows.wasDue && !isDue, isDue
+
+		// Versions that HOT updates leave behind split no index page.
+		dead := min(t.Counters.Dead, t.IndexedVersions)
 		if now < m.Window.WarmupTransactions*3/4 {
 			rows.dead, rows.transactions = dead, now
 		}
 		tables[t] = rows
 
 		growth := (float64(dead) - float64(rows.dead)) / float64(max(now-rows.transactions, 1))
-		becomesDue := rows.wasDue || float64(dead)+growth*float64(limit-now) > float64(deadLimit)
+		becomesDue := float64(dead)+growth*float64(limit-now) > float64(deadLimit)
 		awaits = awaits || becomesDue && !rows.wasVacuumed && t.Counters.Pages >= fewestPages
 	}
 	return awaits
