@@ -30,7 +30,7 @@ func (q *queue) runHunt(ctx context.Context, a *Arm, from uint64) error {
 	}
 
 	trial, err := q.trials.once(q.Journal, fmt.Sprint("hunt ", seeds, plan), func() (Trial, error) {
-		t := Trial{Seed: from, Outcome: Intact, UnprotectedWrites: new(0)}
+		t := Trial{Seed: from, Outcome: Intact}
 		err := a.hunt(ctx, &t, "register", seeds, plan.Config)
 		if err == nil && t.Outcome == Intact {
 			err = a.hunt(ctx, &t, "bank", (seeds+4)/5, plan.Config)
@@ -53,8 +53,9 @@ func (a *Arm) hunt(ctx context.Context, t *Trial, workload string, seeds uint64,
 		return nil // the design cannot run this workload
 	}
 
-	sc, errFound := other.Scenario, errors.New("a seed has failed")
-	h := search.Hunt{Scenario: sc.Harness(), From: t.Seed, Seeds: seeds, Fixed: settings, Strategy: search.ForSettings(search.Strategies()[0], settings)}
+	const mostRounds = 4
+	sc, errFound, errEnough := other.Scenario, errors.New("a seed has failed"), errors.New("enough seeds have passed")
+	h := search.Hunt{Scenario: sc.Harness(), From: t.Seed, Seeds: mostRounds * seeds, Fixed: settings, Strategy: search.ForSettings(search.Strategies()[0], settings)}
 	h.Change = func(p faults.Plan) (_ faults.Plan, err error) {
 		for _, kv := range settings {
 			if p, err = sc.Set(p, kv.Key, kv.Value); err != nil {
@@ -72,7 +73,19 @@ func (a *Arm) hunt(ctx context.Context, t *Trial, workload string, seeds uint64,
 		return nil
 	}
 
-	totals, err := h.Run(ctx)
+	// Not every seed can tear an unprotected write, so the hunt goes on until enough of them have.
+	before := *t
+	h.Progress = func(totals *search.Totals) error {
+		t.HuntedSeeds = before.HuntedSeeds + int(totals.Seeds)
+		t.UnprotectedWrites = new(countUnprotected(before) + int(totals.Checks["crash-safe"].Excused))
+		t.UnprotectedTears = before.UnprotectedTears + int(totals.Marks[sim.MarkIOUnprotected])
+		if totals.Seeds >= seeds && (*t.UnprotectedWrites == 0 || t.UnprotectedTears >= enoughTears) {
+			return errEnough
+		}
+		return nil
+	}
+
+	_, err = h.Run(ctx)
 	switch {
 	case errors.Is(err, errFound):
 		result, err := sc.Run(failed, run.Options{Context: ctx})
@@ -80,14 +93,8 @@ func (a *Arm) hunt(ctx context.Context, t *Trial, workload string, seeds uint64,
 			*t = newTrial(result)
 		}
 		return err
-	case errors.Is(err, scenario.ErrAsyncUnchecked):
+	case err == nil, errors.Is(err, errEnough), errors.Is(err, scenario.ErrAsyncUnchecked):
 		return nil
-	case err != nil:
-		return fmt.Errorf("hunt: %w", err)
 	}
-
-	t.HuntedSeeds += int(totals.Seeds)
-	*t.UnprotectedWrites += int(totals.Checks["crash-safe"].Excused)
-	t.UnprotectedTears += int(totals.Marks[sim.MarkIOUnprotected])
-	return nil
+	return fmt.Errorf("hunt: %w", err)
 }

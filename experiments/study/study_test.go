@@ -76,7 +76,7 @@ func TestInterruptAndResume(t *testing.T) {
 	defer cancel()
 	partial, err := s.Run(ctx, study.Options{Workers: 1, Journal: open(), Done: func(string) { cancel() }})
 	require.ErrorIs(t, err, context.Canceled)
-	require.Equal(t, []string{"the study is incomplete: 1 of 6 runs finished"}, partial.Warnings)
+	require.Equal(t, []string{"the study is incomplete: 1 of 7 runs finished"}, partial.Warnings)
 	require.NoError(t, partial.WriteHTML(&bytes.Buffer{}, ""))
 	require.NoError(t, partial.WriteCSV(&bytes.Buffer{}))
 	require.Equal(t, asJSON(t, runStudy(t, s, study.Options{Workers: 3})), asJSON(t, runStudy(t, s, study.Options{Workers: 1, Journal: open()})))
@@ -102,7 +102,7 @@ func TestUnregisteredDesign(t *testing.T) {
 	var err error
 	s.Scenario, err = experiments.Compose(design, tpcb.Workload())
 	require.NoError(t, err)
-	require.Equal(t, 2*(2+study.DefaultCrashes), s.Runs(), "an outside design gets crash trials")
+	require.Equal(t, 2*(2+study.DefaultCrashes+1), s.Runs(), "an outside design gets crash trials and a hunt")
 	s.Seeds, s.Crashes = 1, 1
 	s.Metrics = []study.Metric{{Key: "commits", Value: func(m *bench.Measurement) float64 { return float64(m.Commits) }}}
 	r := runStudy(t, s, study.Options{})
