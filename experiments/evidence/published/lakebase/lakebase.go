@@ -181,7 +181,7 @@ func ingest(job compare.Job, scale int) part {
 	return part{
 		name: "ingest", scenario: "lake/ingest",
 		study: study.Study{
-			Settings:   study.Settings(limits(distance) + fmt.Sprintf("lake.shards=1 ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance)),
+			Settings:   study.Settings(limits(distance) + fmt.Sprintf("lake.shards=1 ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, 4*scale)),
 			Factors:    []study.Factor{images(fpwOn, pushdown)},
 			ScaledDown: scaledTo(distance),
 		},
