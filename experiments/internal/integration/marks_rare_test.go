@@ -50,6 +50,7 @@ func rareMarks() map[string]string {
 		"local.disk-full":            fullDisk,
 		"local.space-returned":       fullDisk,
 		"local.writeback-started":    "only with checkpoint.flush-after or writer.flush-after, which few plans have",
+		"recovery.policy-repaired":   "a prototype's image policy; the tests of experiments/examples/ideas reach it",
 		"page.written-without-image": "a prototype's image policy; the tests of engine/local and experiments/examples/ideas reach it",
 		"wal.written-unsynced":       "only with wal.writer-delay, which few plans have",
 		"local.waits-for-space":      fullDisk,

@@ -112,13 +112,11 @@ func listOne(a *app.App, sc experiments.Scenario, f *runFlags, all bool) error {
 		return listJSON(a, j)
 	}
 
-	fmt.Fprintf(a.Out, "%s\n  %s\n\n", a.Paint(app.Green, j.Name), j.About)
+	fmt.Fprintf(a.Out, "%s: %s\n", a.Paint(app.Green, j.Name), j.About)
 	for _, fact := range j.Facts {
 		fmt.Fprintf(a.Out, "  %-31s%s\n", fact.Name+":", fact.Value)
 	}
-	if len(j.Facts) > 0 {
-		fmt.Fprintln(a.Out)
-	}
+	fmt.Fprintln(a.Out)
 	j.Names.print(a, j.Must)
 	printTolerated(a, j.Budget)
 	if all {
