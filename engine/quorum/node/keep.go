@@ -107,8 +107,10 @@ func (n *node) coalesce(s *segment) (hasMore bool, err error) {
 		n.m.Mark("quorum.coalesced")
 		n.m.Pay()
 
-		// Dirty pages cannot be evicted, so the cache would grow with every step of the floor.
-		if n.pages.Dirty() >= n.cfg.Dirty {
+		// Dirty pages cannot be evicted, so the cache would grow with a long step of the floor.
+		// A flush costs two syncs, which for only a few pages would keep the node from catching up.
+		const fewestPages = 128
+		if n.pages.Dirty() >= max(n.cfg.Dirty, fewestPages) {
 			return s.due(), nil
 		}
 	}
